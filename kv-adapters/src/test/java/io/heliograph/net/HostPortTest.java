@@ -3,8 +3,15 @@ package io.heliograph.net;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.google.common.net.InetAddresses;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.CharRange;
 import net.jqwik.api.constraints.Chars;
 import net.jqwik.api.constraints.IntRange;
@@ -36,7 +43,7 @@ class HostPortTest {
      * A database server can name any text as the host of its source. Nodes send that text to each other, so it must
      * survive a round trip.
      */
-    @Property
+    @Property(seed = "1")
     void when_a_host_is_accepted_then_its_text_is_parsed_again(
             @ForAll @CharRange(from = '0', to = ':') @Chars({'a', 'F', '.', ':'}) @StringLength(min = 1, max = 12)
                     String host) {
@@ -142,7 +149,7 @@ class HostPortTest {
                 .satisfies(e -> assertThat(e.getMessage()).hasSizeLessThan(200));
     }
 
-    @Property(tries = 2000)
+    @Property(tries = 2000, seed = "1")
     void when_any_text_is_parsed_then_the_result_is_an_address_or_an_illegal_argument(
             @ForAll @StringLength(max = 30) String host, @ForAll @IntRange(min = -10, max = 70_000) int port) {
         for (String text : new String[] {host + ":" + port, "[" + host + "]:" + port, host}) {
@@ -153,5 +160,25 @@ class HostPortTest {
                 assertThat(e.getMessage()).isNotEmpty();
             }
         }
+    }
+
+    @Property(seed = "1")
+    void when_a_library_prints_an_ip_address_then_it_is_parsed_as_that_address(
+            @ForAll("ipAddresses") byte[] bytes, @ForAll @IntRange(min = 1, max = 65_535) int port) throws UnknownHostException {
+        InetAddress address = InetAddress.getByAddress(bytes);
+        for (String host : List.of(address.getHostAddress(), InetAddresses.toAddrString(address))) {
+            for (String text : List.of(host + ":" + port, "[" + host + "]:" + port)) {
+                HostPort parsed = HostPort.parse(text);
+                assertThat(InetAddresses.forString(parsed.host())).isEqualTo(address);
+                assertThat(parsed.port()).isEqualTo(port);
+            }
+        }
+    }
+
+    /** Many zeros, so that IPv6 addresses are abbreviated in every position. */
+    @Provide
+    Arbitrary<byte[]> ipAddresses() {
+        Arbitrary<Byte> octets = Arbitraries.oneOf(Arbitraries.just((byte) 0), Arbitraries.bytes());
+        return Arbitraries.of(4, 16).flatMap(size -> octets.array(byte[].class).ofSize(size));
     }
 }

@@ -9,9 +9,17 @@ import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.kv.Entry;
+import io.heliograph.kv.Limits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Assume;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
+import net.jqwik.api.constraints.IntRange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -111,5 +119,32 @@ class CommandTest {
                         new Entry("mysql/master/orders/port", "65535"),
                         new Entry("mysql/master/orders/ipv4", ""),
                         new Entry("mysql/master/orders/ipv6", "2001:db8:0:0:0:0:0:2"));
+    }
+
+    @Provide
+    Arbitrary<String> aliases() {
+        return Arbitraries.strings().alpha().numeric().withChars("._-:@+=~,\u00e9\u6f22").ofMinLength(1).ofMaxLength(128).filter(alias -> !alias.matches("\\.\\.?"));
+    }
+
+    @Property(seed = "1")
+    void when_an_alias_has_only_documented_characters_then_every_store_can_hold_its_key(@ForAll("aliases") String alias) {
+        assertThatCode(() -> {
+                    Command.checkAlias(alias);
+                    Limits.checkKey("p".repeat(100) + "/" + alias + "/hostname");
+                })
+                .doesNotThrowAnyException();
+    }
+
+    @Property(seed = "1")
+    void when_an_alias_has_one_other_character_then_one_line_names_its_position(
+            @ForAll("aliases") String alias, @ForAll char other, @ForAll @IntRange(max = 127) int index) {
+        Assume.that(!Character.isLetterOrDigit(other) && Character.isDefined(other) && "._-:@+=~,".indexOf(other) < 0);
+        StringBuilder text = new StringBuilder(alias);
+        text.setCharAt(index % alias.length(), other);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Command.checkAlias(text.toString()))
+                .withMessageContaining("at position " + (index % alias.length() + 1) + ";")
+                .withMessageMatching("[^\\p{Cntrl}]+");
     }
 }

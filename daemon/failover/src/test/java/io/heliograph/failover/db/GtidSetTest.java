@@ -3,12 +3,21 @@ package io.heliograph.failover.db;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
+import com.google.common.collect.Sets;
 import java.time.Duration;
+import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.Chars;
+import net.jqwik.api.constraints.LongRange;
+import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,7 +49,7 @@ class GtidSetTest {
         assertThat(GtidSet.parse(one).subtract(GtidSet.parse(other)).size()).isEqualTo(missing);
     }
 
-    @Property
+    @Property(seed = "1")
     void a_server_can_send_any_text(@ForAll @Chars({',', ':', '-', ' ', '1', '9', 'a'}) String text) {
         GtidSet sent = GtidSet.parse(text);
         assertThat(sent.subtract(sent).isEmpty()).isTrue();
@@ -83,5 +92,52 @@ class GtidSetTest {
 
         assertThat(ServerStatus.of("1", "", 0, 0, position, position).ownMissingFrom(master))
                 .isEqualTo(GtidSet.NONE);
+    }
+
+    /** Transactions as MySQL lists them, and the same ones in a plain set. */
+    record Listed(String text, Set<String> gtids) {}
+
+    /** Intervals in any order that can overlap, of origins with and without a tag. */
+    @Provide
+    Arbitrary<Listed> listed() {
+        String uuid = "3e11fa47-71ca-11e1-9e33-c80aa942956";
+        Arbitrary<Listed> intervals = Combinators.combine(
+                        Arbitraries.of(uuid + "1", uuid + "2", uuid + "1:tag"),
+                        Arbitraries.integers().between(1, 30),
+                        Arbitraries.integers().between(0, 8))
+                .as((origin, first, more) -> new Listed(
+                        origin + ":" + first + (more == 0 ? "" : "-" + (first + more)),
+                        IntStream.rangeClosed(first, first + more).mapToObj(number -> origin + ":" + number).collect(Collectors.toSet())));
+        return intervals.list().ofMaxSize(6).map(all -> new Listed(
+                all.stream().map(Listed::text).collect(Collectors.joining(",\n")),
+                all.stream().flatMap(each -> each.gtids().stream()).collect(Collectors.toSet())));
+    }
+
+    private static List<String> gtids(GtidSet set) {
+        return set.singleGtids(Flavor.of("8.4.2"), Integer.MAX_VALUE);
+    }
+
+    @Property(seed = "1", tries = 500)
+    void when_sets_are_parsed_then_they_behave_as_plain_sets_of_transactions(@ForAll("listed") Listed one, @ForAll("listed") Listed other) {
+        GtidSet first = GtidSet.parse(one.text());
+        GtidSet second = GtidSet.parse(other.text());
+
+        assertThat(gtids(first)).containsExactlyInAnyOrderElementsOf(one.gtids());
+        assertThat(gtids(GtidSet.parse(first.union(second).toString())))
+                .containsExactlyInAnyOrderElementsOf(Sets.union(one.gtids(), other.gtids()));
+        assertThat(gtids(first.subtract(second))).containsExactlyInAnyOrderElementsOf(Sets.difference(one.gtids(), other.gtids()));
+        assertThat(first.contains(second)).isEqualTo(one.gtids().containsAll(other.gtids()));
+    }
+
+    @Property(seed = "1", tries = 500)
+    void when_a_mariadb_position_is_parsed_then_it_has_all_lower_numbers_of_each_domain(
+            @ForAll @Size(min = 1, max = 5) List<@LongRange(min = 1, max = 1L << 60) Long> numbers,
+            @ForAll @LongRange(min = 1, max = (1L << 32) - 1) long server) {
+        List<String> position = IntStream.range(0, numbers.size()).mapToObj(domain -> domain + "-" + server + "-" + numbers.get(domain)).toList();
+
+        GtidSet set = GtidSet.ofMariaDb(String.join(", ", position));
+
+        assertThat(set.size()).isEqualTo(numbers.stream().mapToLong(Long::longValue).sum());
+        assertThat(set.singleGtids(Flavor.of("10.11.18-MariaDB"), 5)).isEqualTo(position);
     }
 }

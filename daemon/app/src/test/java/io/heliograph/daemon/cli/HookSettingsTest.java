@@ -1,0 +1,102 @@
+package io.heliograph.daemon.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** {@code heliograph-publish} has its own reader of {@code cli.yaml}, which must agree with that of the command. */
+class HookSettingsTest {
+
+    private static final String DOWN = "http://127.0.0.1:1";
+
+    @TempDir
+    private Path home;
+
+    private Path files;
+    private FakeServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        files = Files.createDirectories(home.resolve(".config/heliograph"));
+        server = new FakeServer();
+    }
+
+    @AfterEach
+    void stop() {
+        server.close();
+    }
+
+    /** Health checks have none. */
+    private List<String> tokens() {
+        return server.authorizations.stream().filter(header -> !header.isEmpty()).toList();
+    }
+
+    private Run hook() throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("../../deploy/hooks/heliograph-publish", "orders", "db1:3306");
+        builder.environment().putAll(Map.of("HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", "10"));
+        Process process = builder.start();
+        String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
+        return new Run(process.waitFor(), "", err);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {
+        "endpoints: [\"DOWN\", \"URL\"]\ntoken-file: my token\n",
+        "\uFEFFendpoints: [ URL// ] \r\ntoken-file: my token  # the hook's\r\n",
+        "---\n# endpoints: [DOWN]\nendpoints:\n  - DOWN # dc1\n\n  - 'URL/api/'\noutput: json\ntoken-file: \"my token\"\n...\n",
+        "token-file: ~/.config/heliograph/my token\nendpoints:\n- URL",
+        "endpoints: [\n  DOWN,\n  URL,\n]\ntoken-file:\n  my token\n",
+        "endpoints: DOWN, URL\ntoken-file: 'my token'\n",
+        "endpoints: \"DOWN,\n  URL\"\ntoken-file: my token\n",
+        "endpoints: >-\n  DOWN\n  URL\ntoken-file: !!str my token\n",
+        "{\"endpoints\":[\"URL\"],\"token-file\":\"./my token\"}",
+        "{endpoints: [URL], token-file: my token}",
+        "  \"endpoints\" : &all [URL]\n  ca: &file my token\n  token-file: *file\n",
+        "<<: { endpoints: [URL] }\ntoken-file: my token\n"
+    })
+    void when_the_command_accepts_the_settings_then_the_hook_uses_the_same_node_and_token(String yaml) throws Exception {
+        Files.writeString(files.resolve("cli.yaml"), yaml.replace("URL", server.url()).replace("DOWN", DOWN));
+        Files.writeString(files.resolve("my token"), "\uFEFF\r\n name.secret \r\n");
+
+        assertThat(Run.with(Map.of("HOME", home.toString()), "snapshot", "take").err()).isEmpty();
+        hook().expectDone();
+
+        assertThat(server.requests).last().asString().startsWith("PUT /v1/clusters/orders/master");
+        assertThat(tokens()).containsExactly("Bearer name.secret", "Bearer name.secret");
+    }
+
+    @Test
+    void when_there_is_a_write_token_then_the_hook_prefers_it_to_the_operators() throws Exception {
+        Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\ntoken-file: admin.token\n");
+        Files.writeString(files.resolve("admin.token"), "admin.secret\n");
+        Files.writeString(files.resolve("write.token"), "\uFEFFwrite.secret");
+
+        hook().expectDone();
+
+        assertThat(tokens()).containsExactly("Bearer write.secret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cli.yaml", "write.token"})
+    void when_a_file_is_utf_16_then_the_hook_names_the_cause(String name) throws Exception {
+        Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\n");
+        Path file = Files.writeString(files.resolve("write.token"), "write.secret\n").resolveSibling(name);
+        Files.writeString(file, Files.readString(file), StandardCharsets.UTF_16);
+
+        Run run = hook();
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains(name + " is not UTF-8");
+    }
+}

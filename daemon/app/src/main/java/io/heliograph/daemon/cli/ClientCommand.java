@@ -7,6 +7,7 @@ import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -18,7 +19,7 @@ import picocli.CommandLine.Option;
 
 /**
  * Base class of commands that send requests to a node. Options default to those of the parent command ({@code leader}
- * of {@code leader transfer}), then to the environment, then to the user's settings.
+ * of {@code leader transfer}), then to the environment, then to the user's settings, then to the files of this machine's node.
  */
 abstract class ClientCommand extends CliCommand {
 
@@ -36,7 +37,7 @@ abstract class ClientCommand extends CliCommand {
             split = ",",
             description = {
                 "The URL of a node. To try several nodes in turn, repeat the option or use commas. The default"
-                        + " comes from $" + ENDPOINTS_VARIABLE + " or from cli.yaml, and is otherwise",
+                        + " comes from $" + ENDPOINTS_VARIABLE + ", from cli.yaml or from this machine's node, and is otherwise",
                 DEFAULT_ENDPOINT
             })
     @Nullable
@@ -116,8 +117,14 @@ abstract class ClientCommand extends CliCommand {
     ApiClient api(List<Endpoint> nodes, Duration requestTimeout) {
         isJson(); // errors of the client use the chosen format
         boolean isVerbose = option(command -> command.verbose ? Boolean.TRUE : null) != null;
-        return new ApiClient(nodes, credentials(), requestTimeout, isVerbose ? console()::printNote : line -> {})
+        ApiClient client = new ApiClient(nodes, credentials(nodes), requestTimeout, isVerbose ? console()::printNote : line -> {})
                 .noting(this::noteOnce);
+        Path node = ConfigOption.defaultFile(console().environment().variables());
+        // also true if the directory is closed to this user
+        boolean isUnreadable = !Files.notExists(node) && !Files.isReadable(node);
+        return isUnreadable && nodes.equals(List.of(new Endpoint(DEFAULT_ENDPOINT)))
+                ? client.hinting("On a node's machine, run the command as a user who may read " + node)
+                : client;
     }
 
     private synchronized void noteOnce(String line) {
@@ -158,16 +165,22 @@ abstract class ClientCommand extends CliCommand {
 
     /** Endpoints when neither an option, nor the environment, nor the settings name any. */
     List<Endpoint> fallbackEndpoints() {
-        return List.of(Endpoint.parse(DEFAULT_ENDPOINT));
+        return List.of(LocalNodeAccess.find(console().environment()).map(LocalNodeAccess::own).orElseGet(() -> Endpoint.parse(DEFAULT_ENDPOINT)));
     }
 
-    private ClientCredentials credentials() {
+    private ClientCredentials credentials(List<Endpoint> nodes) {
         Optional<Path> own = file("certificate", command -> command.certificate);
         Optional<Path> ownKey = file("key", command -> command.privateKey);
         if (own.isPresent() != ownKey.isPresent()) {
             throw CliException.usage("--certificate and --key belong together: give both");
         }
-        return new ClientCredentials(authorization(), new HttpsFiles(file("ca", command -> command.ca), own, ownKey));
+        Optional<LocalNodeAccess> local = LocalNodeAccess.find(console().environment()).filter(node -> node.members().containsAll(nodes));
+        Optional<String> authorization = authorization()
+                .or(() -> local.filter(node -> own.isEmpty())
+                        .flatMap(LocalNodeAccess::tokenFile)
+                        .map(file -> ClientCredentials.bearer(file, "the token of this machine's node")));
+        Optional<Path> trusted = file("ca", command -> command.ca).or(() -> local.flatMap(LocalNodeAccess::ca));
+        return new ClientCredentials(authorization, new HttpsFiles(trusted, own, ownKey));
     }
 
     /** Value of the {@code Authorization} header. */

@@ -4,6 +4,7 @@ import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.core.config.ConfigurationLoader;
 import java.nio.file.Path;
+import java.util.Map;
 import picocli.CommandLine.Option;
 
 /** The option {@code --config}. */
@@ -14,7 +15,11 @@ final class ConfigOption {
             paramLabel = "FILE",
             description = "The node's configuration file. Default: $HELIOGRAPH_CONFIG, or else"
                     + " /etc/heliograph/heliograph.yaml.")
-    Path file = Path.of(System.getenv().getOrDefault("HELIOGRAPH_CONFIG", "/etc/heliograph/heliograph.yaml"));
+    Path file = defaultFile(System.getenv());
+
+    static Path defaultFile(Map<String, String> environment) {
+        return Path.of(environment.getOrDefault("HELIOGRAPH_CONFIG", "/etc/heliograph/heliograph.yaml"));
+    }
 
     /**
      * Reads the file.

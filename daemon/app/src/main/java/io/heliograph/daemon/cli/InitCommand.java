@@ -7,6 +7,7 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.init.Deployment;
 import io.heliograph.daemon.init.Deployment.Node;
+import io.heliograph.daemon.init.Deployment.Written;
 import io.heliograph.daemon.node.DiskFailure;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
@@ -32,7 +33,7 @@ import picocli.CommandLine.Parameters;
             "The command creates only the files that are missing. To add a node later, repeat the"
                     + " command with the existing nodes and the new one."
         },
-        footer = "heliograph init --group production dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
+        footer = "heliograph init --group production --store consul dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
 final class InitCommand extends CliCommand {
 
     /** A generous estimate of the disk space for the files of one node. */
@@ -44,6 +45,14 @@ final class InitCommand extends CliCommand {
             paramLabel = "NAME",
             description = "The name of the Raft group. One group serves all your database clusters.")
     String group = "";
+
+    @Option(
+            names = "--store",
+            paramLabel = "STORE",
+            description = "The store to use. With consul, zookeeper or etcd, each node writes to that store on its own machine."
+                    + " For one node or another address, write [NODE=]TYPE[:ADDRESS], as in dc1=zookeeper:zk1,zk2."
+                    + " You can repeat the option. A node that has stores keeps them.")
+    List<String> stores = new ArrayList<>();
 
     @Option(
             names = "--directory",
@@ -102,14 +111,14 @@ final class InitCommand extends CliCommand {
         Path target = directory == null ? Path.of(group) : directory;
         RootGuard.checkOwner(target);
         Deployment deployment;
-        List<Node> created;
+        Written written;
         Map<Path, FileTime> before = files(target);
         try {
-            deployment = Deployment.of(
-                    group, nodes, dataDir, new Deployment.DatabaseTrust(databaseTls, databaseCa, trustsServerKeys));
+            var trust = new Deployment.DatabaseTrust(databaseTls, databaseCa, trustsServerKeys);
+            deployment = Deployment.of(group, nodes, dataDir, trust, stores);
             Path settings = configuresCli ? settingsDirectory(target.resolve(Deployment.CLI)) : null;
             DiskFailure.probe(target, (nodes.size() + 1) * BYTES_PER_NODE);
-            created = deployment.write(target, renew);
+            written = deployment.write(target, renew);
             if (settings != null) {
                 configureCli(target, settings);
             }
@@ -123,8 +132,11 @@ final class InitCommand extends CliCommand {
                             .map(file -> target.relativize(file.getKey()) + " was written")
                             .toList());
         }
-        List<String> ids = created.stream().map(Node::id).toList();
-        List<String> next = next(target, deployment.nodes(), created);
+        List<String> ids = written.created().stream().map(Node::id).toList();
+        List<String> next = next(target, deployment.nodes(), written);
+        if (!written.keepingStores().isEmpty()) {
+            console().printNote("--store did not change " + ids(written.keepingStores()) + "; edit the stores in heliograph.yaml");
+        }
         ObjectNode output = ApiClient.object().put("directory", target.toString());
         output.set("created", ApiClient.texts(ids));
         output.set("next", ApiClient.texts(next));
@@ -175,8 +187,13 @@ final class InitCommand extends CliCommand {
     }
 
     /** The commands that the user runs next. */
-    private List<String> next(Path target, List<Node> all, List<Node> created) {
+    private List<String> next(Path target, List<Node> all, Written written) {
+        List<Node> created = written.created();
         List<String> next = new ArrayList<>();
+        List<Node> withoutStore = written.withoutStore().stream().filter(created::contains).toList();
+        if (!withoutStore.isEmpty()) {
+            next.add("# no store on " + ids(withoutStore) + ": repeat this command with --store, or add one to heliograph.yaml");
+        }
         if (created.size() == all.size()) {
             all.forEach(node -> next.add(copy(target, node, ".")));
             next.add("sudo -u heliograph heliograph bootstrap   # on "
@@ -188,12 +205,19 @@ final class InitCommand extends CliCommand {
             next.add("heliograph member add " + node.id() + " --raft " + node.raft() + " --http " + node.url());
             next.add(copy(target, node, ".") + "   # then start the node");
         }
-        if (renew) {
-            all.stream()
-                    .filter(node -> !created.contains(node))
-                    .forEach(node -> next.add(copy(target, node, "node.pem node.key")));
+        for (Node node : all.stream().filter(each -> !created.contains(each)).toList()) {
+            List<String> files = new ArrayList<>(renew ? List.of("node.pem", "node.key") : List.of());
+            files.addAll(written.updated().getOrDefault(node, List.of()));
+            if (!files.isEmpty()) {
+                next.add(copy(target, node, String.join(" ", files))
+                        + (files.contains(Deployment.CONFIGURATION) ? "   # then reload the node, if it runs" : ""));
+            }
         }
         return next;
+    }
+
+    private static String ids(List<Node> nodes) {
+        return String.join(", ", nodes.stream().map(Node::id).toList());
     }
 
     /** Installs files from the node's directory, and leaves no other copy of its secrets on the host. */

@@ -104,8 +104,8 @@ final class KvCommand {
 
         @Option(
                 names = "--store",
-                paramLabel = "NAME",
-                description = "Use only the store with this name. The command then lists what this store of the node"
+                paramLabel = "STORE",
+                description = "The store to use. Give its name. The command then lists what this store of the node"
                         + " really holds, instead of what the group has committed. Every node has the store"
                         + " 'internal'.")
         @Nullable

@@ -18,9 +18,11 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -40,8 +42,9 @@ import org.jspecify.annotations.Nullable;
  * @param nodes all nodes of the group
  * @param dataDir {@code node.data-dir} of each node
  * @param databases how new nodes verify database servers
+ * @param stores for the nodes that have none yet
  */
-public record Deployment(String group, List<Node> nodes, String dataDir, DatabaseTrust databases) {
+public record Deployment(String group, List<Node> nodes, String dataDir, DatabaseTrust databases, List<InitialStore> stores) {
 
     /** Directory of the files for the command line of an administrator. */
     public static final String CLI = "cli";
@@ -49,9 +52,17 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
     /** The files with the passwords of the three database users, in {@link #CLI} and in the directory of each node. */
     private static final List<String> PASSWORDS = List.of("monitor.password", "admin.password", "replication.password");
 
+    /** In {@link #CLI}, and in the directory of each node, where commands find it. */
+    public static final String READ_TOKEN = "read.token";
+
+    /** In the directory of each node. */
+    public static final String CONFIGURATION = "heliograph.yaml";
+
+    /** The key in {@code cli.yaml}, and the further lines of its value. */
+    private static final Pattern ENDPOINTS = Pattern.compile("(?m)^\uFEFF?endpoints:.*(\\R+(#.*\\R+)*[-\\] \\t].*)*");
+
     private static final String DATABASE_CA = "database-ca.pem";
     private static final String TOKENS = "tokens.yaml";
-    private static final String CONFIGURATION = "heliograph.yaml";
     private static final Pattern NODE =
             Pattern.compile("([A-Za-z0-9_-]{1,59})=([^:,\\[\\]]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}),([0-9]{1,5}))?");
 
@@ -101,9 +112,13 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
 
     /**
      * @param nodes each as {@link Node#parse} reads it
+     * @param stores each as {@link InitialStore#parse} reads it
      * @throws IllegalArgumentException with one line that names the problem
      */
-    public static Deployment of(String group, List<String> nodes, String dataDir, DatabaseTrust databases) {
+    public static Deployment of(String group, List<String> nodes, String dataDir, DatabaseTrust databases, List<String> stores) {
+        if (dataDir.startsWith("~")) {
+            throw new IllegalArgumentException("--data-dir: '" + dataDir + "' begins with ~; write the full path on the nodes");
+        }
         Limits.checkName("--group", group);
         if (databases.ca() != null) {
             try {
@@ -123,18 +138,44 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
                 }
             }
         }
-        return new Deployment(group, parsed, dataDir, databases);
+        List<InitialStore> initial = stores.stream().map(InitialStore::parse).toList();
+        checkStores(initial, parsed.stream().map(Node::id).toList());
+        return new Deployment(group, parsed, dataDir, databases, initial);
     }
+
+    private static void checkStores(List<InitialStore> stores, List<String> ids) {
+        Set<String> names = new HashSet<>();
+        for (InitialStore store : stores) {
+            List<String> owners = ids.stream().filter(store::belongsTo).toList();
+            if (owners.isEmpty()) {
+                throw new IllegalArgumentException("--store: there is no node '" + store.node() + "'");
+            }
+            for (String id : owners) {
+                if (!names.add(id + "=" + store.type())) {
+                    throw new IllegalArgumentException("--store: " + id + " would have " + store.type() + " twice");
+                }
+            }
+        }
+    }
+
+    /**
+     * What {@link #write} has done.
+     *
+     * @param created the new nodes
+     * @param updated the files that were written for each existing node, apart from its certificate
+     * @param withoutStore the nodes whose configuration lists no store
+     * @param keepingStores the nodes that have other stores than the given ones
+     */
+    public record Written(List<Node> created, Map<Node, List<String>> updated, List<Node> withoutStore, List<Node> keepingStores) {}
 
     /**
      * Creates the files that are missing in the directory. After a failure, the call can be repeated.
      *
      * @param renew whether to replace the certificates of existing nodes
-     * @return the new nodes
      * @throws ConfigurationException if the existing tokens file is invalid
      * @throws IllegalArgumentException if an existing node is not among {@link #nodes}
      */
-    public List<Node> write(Path directory, boolean renew) throws IOException, ConfigurationException {
+    public Written write(Path directory, boolean renew) throws IOException, ConfigurationException {
         Path tokensFile = directory.resolve(TOKENS);
         Path caFile = directory.resolve("ca.p12");
         boolean isNew = !Files.exists(tokensFile);
@@ -186,9 +227,8 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
         Files.writeString(cli.resolve("ca.pem"), ca.certificate());
         Path settings = cli.resolve("cli.yaml");
         String existing = Files.exists(settings) ? Files.readString(settings) : "";
-        Files.writeString(
-                settings,
-                existing.startsWith("endpoints: ") ? existing.replaceFirst(".*", endpoints()) : cliSettings());
+        Matcher listed = ENDPOINTS.matcher(existing);
+        Files.writeString(settings, listed.find() ? listed.replaceFirst(endpoints()) : cliSettings());
 
         Tokens all = new Tokens(tokens, known.certificates());
         for (Node node : nodes) {
@@ -216,7 +256,45 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             }
             Files.writeString(files.resolve(CONFIGURATION), configuration(node, hasDatabaseCa));
         }
-        return created;
+        return complete(directory, created);
+    }
+
+    /** Gives new and existing nodes the read token and their stores, if they lack them. */
+    private Written complete(Path directory, List<Node> created) throws IOException {
+        Written written = new Written(created, new HashMap<>(), new ArrayList<>(), new ArrayList<>());
+        Path token = directory.resolve(CLI).resolve(READ_TOKEN);
+        for (Node node : nodes) {
+            Path files = directory.resolve(node.id());
+            List<String> names = new ArrayList<>();
+            if (Files.exists(token) && !Files.exists(files.resolve(READ_TOKEN))) {
+                SecretFileWriter.write(files.resolve(READ_TOKEN), Files.readAllBytes(token));
+                names.add(READ_TOKEN);
+            }
+            String text = Files.readString(files.resolve(CONFIGURATION));
+            List<String> lines = stores.stream().filter(store -> store.belongsTo(node.id())).map(InitialStore::line).toList();
+            if (!endsWithoutStores(text)) {
+                if (!lines.stream().map(String::strip).allMatch(text::contains)) {
+                    written.keepingStores().add(node);
+                }
+            } else if (lines.isEmpty()) {
+                written.withoutStore().add(node);
+            } else {
+                Files.writeString(files.resolve(CONFIGURATION), (text.endsWith("\n") ? "" : "\n") + String.join("", lines), StandardOpenOption.APPEND);
+                names.add(CONFIGURATION);
+            }
+            if (!created.contains(node)) {
+                written.updated().put(node, names);
+            }
+        }
+        return written;
+    }
+
+    private static boolean endsWithoutStores(String configuration) {
+        return configuration.lines()
+                .map(line -> line.replaceFirst("#.*", "").stripTrailing())
+                .filter(line -> !line.isEmpty())
+                .reduce("", (earlier, later) -> later)
+                .equals("stores:");
     }
 
     /**

@@ -70,7 +70,7 @@ class InitCommandTest {
 
     @Test
     void when_a_group_is_created_then_each_node_has_a_valid_and_secure_configuration() throws Exception {
-        init("dc1=10.0.1.5", "dc2=db.example.org", "dc3=[fd00::5]:3001,10009")
+        init("--store=consul", "dc1=10.0.1.5", "dc2=db.example.org", "dc3=[fd00::5]:3001,10009")
                 .expectDone(
                         directory() + ": created dc1, dc2, dc3",
                         copy("dc1", "10.0.1.5"),
@@ -140,6 +140,7 @@ class InitCommandTest {
         init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5")
                 .expectDone(
                         directory() + ": created dc3",
+                        "  # no store on dc3: repeat this command with --store, or add one to heliograph.yaml",
                         "  heliograph member add dc3 --raft 10.0.3.5:10008 --http https://10.0.3.5:3000",
                         copy("dc3", "10.0.3.5") + "   # then start the node");
 
@@ -293,6 +294,13 @@ class InitCommandTest {
     @CsvSource(
             delimiter = ';',
             value = {
+                "--store=redis; --store should be consul, zookeeper or etcd",
+                "--store=dc1=consul; there is no node 'dc1'",
+                "--store=consul:agent:8500; the url must be http://host:port",
+                "--store=etcd:https://e1; should be a URL with a port",
+                "--store=zookeeper:zk1:x; --store zookeeper: ",
+                "--data-dir=~/data; begins with ~",
+                "--database-ca=~/ca.pem; begins with ~",
                 "dc1; 'dc1' is not NODE=HOST, for example dc1=10.0.1.5",
                 "dc1=fd00::5; 'dc1=fd00::5' is not NODE=HOST",
                 "dc1=10.0.1.5:3000; is not NODE=HOST",
@@ -348,5 +356,45 @@ class InitCommandTest {
                         "--directory=" + directory(),
                         "dc1=10.0.1.5")
                 .expectFailure(ExitCodes.PARTIAL, "are complete", "--configure-cli");
+    }
+
+    @Test
+    void when_stores_are_given_then_each_node_has_its_own() throws Exception {
+        init("--store=consul", "--store=dc1=zookeeper:zk1,zk2:2182/a", "--store=dc2=etcd:https://e1:2379/,https://[fd00::2]:2379", "dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        assertThat(load("dc1").stores()).satisfiesExactly(
+                consul -> assertThat(consul).hasFieldOrPropertyWithValue("url", "http://127.0.0.1:8500"),
+                zookeeper -> assertThat(zookeeper).hasFieldOrPropertyWithValue("connect", "zk1,zk2:2182/a"));
+        assertThat(load("dc2").stores()).satisfiesExactly(
+                consul -> assertThat(consul.type()).isEqualTo("consul"),
+                etcd -> assertThat(etcd).hasFieldOrPropertyWithValue("endpoints", List.of("https://e1:2379/", "https://[fd00::2]:2379")));
+        init("--store=etcd", "--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5").expectFailure(ExitCodes.USAGE, "dc1 would have etcd twice");
+    }
+
+    @Test
+    void when_it_is_repeated_then_existing_nodes_get_only_the_stores_and_the_token_that_they_lack() throws Exception {
+        assertThat(init("--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5").out()).contains("no store on dc2:");
+        String first = read("dc1/heliograph.yaml");
+        Files.delete(directory().resolve("dc1/read.token"));
+
+        Run again = init("--store=consul", "dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        assertThat(again.out()).contains("dc1 -c read.token |", "dc2 -c heliograph.yaml |");
+        assertThat(again.err()).contains("--store did not change dc1;");
+        assertThat(read("dc1/heliograph.yaml")).isEqualTo(first);
+        assertThat(read("dc1/read.token")).isEqualTo(read("cli/read.token"));
+        assertThat(modeOf("dc1/read.token")).isEqualTo("rw-------");
+        init("--store=dc2=consul", "dc1=10.0.1.5", "dc2=10.0.2.5").expectDone(directory() + ": no new node");
+        assertThat(load("dc2").stores()).extracting(Configuration.Store::type).containsExactly("consul");
+    }
+
+    @Test
+    void when_the_cli_settings_were_edited_then_a_new_node_changes_only_their_endpoints() throws Exception {
+        init("dc1=10.0.1.5");
+        Files.writeString(directory().resolve("cli/cli.yaml"), "\uFEFFendpoints: \r\n# first\r\n  - https://10.0.1.5:3000\r\noutput: json\r\n");
+
+        init("dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        assertThat(read("cli/cli.yaml").lines()).containsExactly("endpoints: [\"https://10.0.1.5:3000\", \"https://10.0.2.5:3000\"]", "output: json");
     }
 }

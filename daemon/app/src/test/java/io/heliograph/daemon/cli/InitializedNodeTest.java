@@ -189,4 +189,49 @@ class InitializedNodeTest {
                 Files.readString(file).replaceFirst("(?m)^group: .*", "group: other"));
         Run.of("bootstrap", "--config=" + other).expectFailure(1, "not to node 'dc1' of group 'other'");
     }
+
+    /** As a user without settings, on the machine of the node with this file. */
+    private static Run onNode(String file, String... arguments) {
+        return Run.with(Map.of("HELIOGRAPH_CONFIG", directory.resolve("group/dc1").resolve(file).toString()), arguments);
+    }
+
+    @Test
+    void when_a_command_runs_on_the_nodes_machine_then_it_can_read_without_options() throws Exception {
+        Path file = directory.resolve("group/dc1/heliograph.yaml");
+        Files.writeString(file.resolveSibling("typo.yaml"), Files.readString(file) + "lgo: {}\n");
+
+        assertThat(onNode("heliograph.yaml", "status").out()).contains("dc1");
+        assertThat(onNode("heliograph.yaml", "leader").out()).startsWith("dc1 https://");
+        assertThat(onNode("typo.yaml", "leader").out()).startsWith("dc1 https://");
+        onNode("heliograph.yaml", "submit").expectFailure(1, "does not allow this");
+    }
+
+    @Test
+    void when_the_endpoint_is_no_member_then_it_does_not_get_the_nodes_token() throws Exception {
+        try (FakeServer other = new FakeServer()) {
+            onNode("heliograph.yaml", "leader", "-e", other.url());
+
+            assertThat(other.authorizations).containsOnly("");
+        }
+    }
+
+    @Test
+    void when_the_node_has_answered_then_the_error_does_not_ask_whether_it_runs() {
+        String url = done("leader").strip().split(" ")[1];
+        Run clear = Run.atUrl(url.replace("https:", "http:"), "leader");
+        Run untrusted = Run.atUrl("https://127.0.0.1:1," + url, "leader");
+
+        clear.expectFailure(3, "it may require https://");
+        untrusted.expectFailure(3, url + " cannot be reached: TLS failed");
+        assertThat(clear.err() + untrusted.err()).doesNotContain("running");
+    }
+
+    @Test
+    void when_the_data_directory_is_another_groups_then_check_config_rejects_the_file() throws Exception {
+        Path file = directory.resolve("group/dc1/heliograph.yaml");
+        Path renamed = Files.writeString(file.resolveSibling("renamed.yaml"), Files.readString(file).replaceFirst("(?m)^group: .*", "group: other"));
+
+        assertThat(Run.of("check-config", "--config=" + file).exitCode()).isZero();
+        Run.of("check-config", "--config=" + renamed).expectFailure(2, "node.data-dir", "of group 'test'");
+    }
 }

@@ -93,6 +93,7 @@ public final class ApiClient {
     private Consumer<String> notes = line -> {};
     private String addressOption = "--endpoint or HELIOGRAPH_ENDPOINTS";
     private String login = "a valid token (--token-file or HELIOGRAPH_TOKEN_FILE)";
+    private String hint = "";
     private boolean prefersCurrentNode = true;
     private boolean sharesStamps;
     private volatile @Nullable Stamp sharedStamp;
@@ -124,6 +125,12 @@ public final class ApiClient {
     public ApiClient configuredBy(String option, String credentials) {
         addressOption = option;
         login = credentials;
+        return this;
+    }
+
+    /** Adds a sentence to the error that no node can be used. */
+    public ApiClient hinting(String sentence) {
+        hint = ". " + sentence;
         return this;
     }
 
@@ -221,7 +228,7 @@ public final class ApiClient {
         List<Endpoint> queue = new ArrayList<>(candidates);
         Map<Endpoint, String> behindSince = new HashMap<>();
         Stamp stamp = request.isWrite() ? recentStamp() : null;
-        CliException failure = null;
+        TryNextNodeException failure = null;
         Runnable noteOfInsufficient = () -> {};
         Response insufficient = null;
         while (!queue.isEmpty()) {
@@ -252,8 +259,7 @@ public final class ApiClient {
                 }
             } catch (TryNextNodeException next) {
                 log.accept(next.failure.message());
-                // a node's own error message is more useful than "cannot be reached"
-                failure = failure == null || next.isResponse ? next.failure : failure;
+                failure = next.orMoreTelling(failure);
             }
         }
         if (insufficient != null) {
@@ -261,7 +267,7 @@ public final class ApiClient {
             return insufficient;
         }
         // on a busy machine, the first connection can take longer than the liveness timeout
-        Endpoint slow = failure != null && failure.response() == null && hasChoice ? firstAlive(candidates) : null;
+        Endpoint slow = failure != null && failure.failure.response() == null && hasChoice ? firstAlive(candidates) : null;
         if (slow != null) {
             try {
                 if (request.isWrite() && stamp == null) {
@@ -270,7 +276,7 @@ public final class ApiClient {
                 RawResponse raw = send(slow, request, stamp);
                 return accepted(slow, raw, checked(slow, raw));
             } catch (TryNextNodeException last) {
-                failure = last.failure;
+                failure = last.orMoreTelling(failure);
             }
         }
         throw failure == null ? CliException.usage("no endpoint given") : summary(candidates, failure);
@@ -303,14 +309,14 @@ public final class ApiClient {
         return stamp != null && System.nanoTime() - stamp.nanos() < STAMP_REUSE.toNanos() ? stamp : null;
     }
 
-    private CliException summary(List<Endpoint> candidates, CliException failure) {
+    private CliException summary(List<Endpoint> candidates, TryNextNodeException last) {
+        CliException failure = last.failure;
         if (failure.response() != null || failure.exitCode() != ExitCodes.NOT_REACHABLE) {
             return failure;
         }
         String others = candidates.size() > 1 ? "; tried all of " + candidates : "";
-        return new CliException(
-                ExitCodes.NOT_REACHABLE,
-                failure.message() + others + "; is the server running? Set its address with " + addressOption);
+        String question = last.contact == Contact.NONE ? "; is the server running? Set its address with " + addressOption : "";
+        return new CliException(ExitCodes.NOT_REACHABLE, failure.message() + others + question + hint);
     }
 
     /** Checks all nodes in parallel, with the full request timeout. Null if none responds. */
@@ -346,12 +352,12 @@ public final class ApiClient {
         } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
         } catch (HttpTransport.ResponseTimeoutException e) {
-            throw new TryNextNodeException(endpoint + " does not respond");
+            throw new TryNextNodeException(endpoint + " does not respond", Contact.NONE);
         } catch (IOException e) {
-            throw new TryNextNodeException(describeBreak(endpoint, e));
+            throw new TryNextNodeException(describeBreak(endpoint, e), Contact.CONNECTION);
         }
         if (isProxyError(raw)) {
-            throw new TryNextNodeException(describeProxyError(endpoint, raw));
+            throw new TryNextNodeException(describeProxyError(endpoint, raw), Contact.CONNECTION);
         } else if (wantsStamp && prefersCurrentNode && raw.status() == 503) {
             JsonNode problem = json(endpoint, raw);
             throw new TryNextNodeException(
@@ -359,7 +365,7 @@ public final class ApiClient {
                             ExitCodes.NOT_REACHABLE,
                             SafeText.line(problem.path("detail").asText()),
                             (ObjectNode) problem),
-                    true);
+                    Contact.RESPONSE);
         }
         return raw;
     }
@@ -369,7 +375,7 @@ public final class ApiClient {
     }
 
     private static TryNextNodeException unreachable(Endpoint endpoint, HttpTransport.NotSentException e) {
-        return new TryNextNodeException(endpoint + " cannot be reached: " + e.getMessage());
+        return new TryNextNodeException(endpoint + " cannot be reached: " + e.getMessage(), e.hasAnswered ? Contact.CONNECTION : Contact.NONE);
     }
 
     private RawResponse send(Endpoint endpoint, Request request, @Nullable Stamp stamp) throws TryNextNodeException {
@@ -377,7 +383,7 @@ public final class ApiClient {
             Headers cookie = stamp == null ? Headers.of() : stamp.cookie();
             RawResponse raw = http.send(endpoint.at(request.path()), request.method(), request.body(), cookie, timeout);
             if (isProxyError(raw)) {
-                throw noResponse(request, describeProxyError(endpoint, raw));
+                throw noResponse(request, describeProxyError(endpoint, raw), Contact.CONNECTION);
             }
             log.accept(endpoint + " responded with " + raw.status() + " to " + request.method() + " " + request.path());
             if (raw.status() == 404) {
@@ -388,9 +394,9 @@ public final class ApiClient {
         } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
         } catch (HttpTransport.ResponseTimeoutException e) {
-            throw noResponse(request, endpoint + " did not respond within " + timeout.toMillis() + " ms");
+            throw noResponse(request, endpoint + " did not respond within " + timeout.toMillis() + " ms", Contact.NONE);
         } catch (IOException e) {
-            throw noResponse(request, describeBreak(endpoint, e));
+            throw noResponse(request, describeBreak(endpoint, e), Contact.CONNECTION);
         }
     }
 
@@ -413,11 +419,11 @@ public final class ApiClient {
     }
 
     /** Ends the command when the request was a write: its outcome is unknown, so no other node may get it. */
-    private static TryNextNodeException noResponse(Request request, String message) {
+    private static TryNextNodeException noResponse(Request request, String message, Contact contact) {
         if (request.isWrite()) {
             throw new CliException(ExitCodes.UNKNOWN, message + "; the write may or may not have happened");
         }
-        return new TryNextNodeException(message);
+        return new TryNextNodeException(message, contact);
     }
 
     /** The parsed response; throws for an error status. */
@@ -443,7 +449,7 @@ public final class ApiClient {
                 || NOT_READY.contains(body.path("type").asText());
         boolean hasNoLeader = status == 500 && NO_LEADER.contains(detail);
         if ((status == 503 && isRefused) || hasNoLeader) {
-            throw new TryNextNodeException(failure, true);
+            throw new TryNextNodeException(failure, Contact.RESPONSE);
         }
         throw failure;
     }
@@ -474,19 +480,32 @@ public final class ApiClient {
         }
     }
 
+    /** What a failed attempt has got from the server, from the least to the most telling. */
+    private enum Contact {
+        NONE,
+        /** A TLS handshake, a closed connection, or a response that no node has written. */
+        CONNECTION,
+        RESPONSE
+    }
+
     /** This node cannot process the request; another one may. */
     private static final class TryNextNodeException extends Exception {
         private final transient CliException failure;
-        private final boolean isResponse;
+        private final Contact contact;
 
-        TryNextNodeException(String message) {
-            this(new CliException(ExitCodes.NOT_REACHABLE, message), false);
+        TryNextNodeException(String message, Contact contact) {
+            this(new CliException(ExitCodes.NOT_REACHABLE, message), contact);
         }
 
-        TryNextNodeException(CliException failure, boolean isResponse) {
+        TryNextNodeException(CliException failure, Contact contact) {
             super(failure.message(), null, false, false);
             this.failure = failure;
-            this.isResponse = isResponse;
+            this.contact = contact;
+        }
+
+        /** The failure to report: the last response of a node, or else the first of those that got furthest. */
+        TryNextNodeException orMoreTelling(@Nullable TryNextNodeException earlier) {
+            return earlier == null || contact == Contact.RESPONSE || contact.compareTo(earlier.contact) > 0 ? this : earlier;
         }
     }
 }

@@ -51,8 +51,12 @@ final class HttpTransport {
 
     /** The request was not sent: no connection, or TLS failed. */
     static final class NotSentException extends IOException {
-        NotSentException(String message) {
+        /** Whether a server took part in the TLS handshake. */
+        final boolean hasAnswered;
+
+        NotSentException(String message, boolean hasAnswered) {
             super(message);
+            this.hasAnswered = hasAnswered;
         }
     }
 
@@ -63,6 +67,7 @@ final class HttpTransport {
     private static final class Progress extends EventListener {
         boolean hasStartedTls;
         boolean hasStartedRequest;
+        boolean hasResponse;
 
         @Override
         public void secureConnectStart(Call call) {
@@ -72,6 +77,11 @@ final class HttpTransport {
         @Override
         public void requestHeadersStart(Call call) {
             hasStartedRequest = true;
+        }
+
+        @Override
+        public void responseHeadersEnd(Call call, Response response) {
+            hasResponse = true;
         }
     }
 
@@ -133,15 +143,15 @@ final class HttpTransport {
                 return read(response);
             } catch (IOException e) {
                 if (progress.hasStartedRequest) {
-                    throw afterSending(url, e);
+                    throw afterSending(url, e, progress);
                 }
                 if (progress.hasStartedTls) {
-                    throw new NotSentException("TLS failed: " + reason(e));
+                    throw new NotSentException("TLS failed: " + reason(e), !(e instanceof InterruptedIOException));
                 }
                 failure = reason(e);
             }
         }
-        throw new NotSentException(failure);
+        throw new NotSentException(failure, false);
     }
 
     private Request request(HttpUrl url, String method, String body, Headers headers) {
@@ -200,7 +210,7 @@ final class HttpTransport {
         try {
             return InetAddress.getAllByName(host);
         } catch (UnknownHostException e) {
-            throw new NotSentException("unknown host '" + host + "'");
+            throw new NotSentException("unknown host '" + host + "'", false);
         }
     }
 
@@ -212,16 +222,16 @@ final class HttpTransport {
         return new RawResponse(response.code(), body.readUtf8(), response.headers());
     }
 
-    private IOException afterSending(HttpUrl url, IOException e) {
+    private IOException afterSending(HttpUrl url, IOException e, Progress progress) {
         if (e instanceof InterruptedIOException) {
             return new ResponseTimeoutException();
         }
         if (isCertificateRejected(e)) {
-            return new NotSentException("it rejects our certificate: " + e.getMessage());
+            return new NotSentException("it rejects our certificate: " + e.getMessage(), true);
         }
         boolean mayNeedCertificate =
                 url.isHttps() && credentials.files().certificate().isEmpty();
-        String hint = mayNeedCertificate ? " (it may require a certificate: --certificate and --key)" : "";
+        String hint = mayNeedCertificate ? " (it may require a certificate: --certificate and --key)" : url.isHttps() || progress.hasResponse ? "" : " (it may require https://)";
         return new IOException(
                 SafeText.line(Objects.requireNonNullElse(e.getMessage(), "incomplete response")) + hint, e);
     }

@@ -1,14 +1,18 @@
 package io.heliograph.kv;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * A secret in a file, reloaded when the file changes. {@link #get} checks the file's modification time at most once a
+ * The reader of all secret files. An instance is a secret in a file, reloaded when the file changes. {@link #get} checks the file's modification time at most once a
  * second. While the file is missing, unreadable or empty, the last secret stays valid.
  *
  * <p>Threads: any.
@@ -33,18 +37,49 @@ public final class SecretFile implements Supplier<String> {
     /**
      * Reads the file for the first time.
      *
-     * @throws IOException when the file cannot be read, is empty, or contains characters that an HTTP header cannot
-     *     hold
+     * @throws IOException as {@link #read}, and when the secret is empty or has characters that an HTTP header cannot hold
      */
     public static SecretFile open(Path file) throws IOException {
-        FileTime modified = Files.getLastModifiedTime(file);
-        if (!Files.isRegularFile(file) || Files.size(file) > MAX_BYTES) {
-            // reading a device may never end, reading a pipe may block
-            throw new IOException(file + " must be a regular file of at most " + MAX_BYTES + " bytes");
-        }
-        String secret = Files.readString(file).strip();
+        // before the content, so that a change in between is noticed
+        FileTime modified = Files.exists(file) ? Files.getLastModifiedTime(file) : FileTime.fromMillis(0);
+        String secret = read(file);
         check(file, secret);
         return new SecretFile(file, secret, modified);
+    }
+
+    /**
+     * Returns the secret in a regular file: its UTF-8 text without a byte order mark and surrounding white space. It can be empty.
+     *
+     * @throws IOException with one line that names the file and the cause, and never quotes the content
+     */
+    public static String read(Path file) throws IOException {
+        if (Files.exists(file) && !Files.isRegularFile(file)) {
+            // reading a pipe may block, and cannot be repeated
+            throw new IOException("cannot read " + file + ": not a regular file");
+        }
+        return readOnce(file);
+    }
+
+    /** As {@link #read}, for a command, whose user can also name a pipe. */
+    public static String readOnce(Path file) throws IOException {
+        byte[] bytes;
+        try (InputStream in = Files.newInputStream(file)) {
+            bytes = in.readNBytes(MAX_BYTES + 1);
+        } catch (NoSuchFileException e) {
+            throw new IOException("there is no file " + file, e);
+        } catch (IOException e) {
+            String reason = e instanceof AccessDeniedException ? "permission denied" : e.getMessage();
+            throw new IOException("cannot read " + file + ": " + reason, e);
+        }
+        if (bytes.length > MAX_BYTES) {
+            throw new IOException(file + " is too large for a secret");
+        }
+        String text = new String(bytes, StandardCharsets.UTF_8);
+        // U+FFFD stands for invalid bytes; UTF-16 without a byte order mark has NULs instead
+        if (text.contains("\uFFFD") || text.contains("\0")) {
+            throw new IOException("cannot read " + file + ": it is not UTF-8 text");
+        }
+        return text.replaceFirst("^\uFEFF", "").strip();
     }
 
     /** Checks the secret here because the HTTP client would quote an invalid header value in its exception. */

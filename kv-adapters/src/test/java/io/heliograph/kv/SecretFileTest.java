@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -14,6 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SecretFileTest {
 
@@ -51,11 +54,28 @@ class SecretFileTest {
 
         assertThatThrownBy(() -> SecretFile.open(directory.resolve("nosuch"))).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> SecretFile.open(empty)).hasMessageContaining("is empty");
-        for (String bad : List.of("two words", "a\nb", "\ufeffs3cret", "s3cr\u00e9t")) {
+        for (String bad : List.of("two words", "a\nb", "s3cr\u00e9t")) {
             Path file = Files.writeString(directory.resolve("bad"), bad);
             assertThatThrownBy(() -> SecretFile.open(file))
                     .hasMessageContaining("printable ASCII")
                     .hasMessageNotContaining(bad);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"\uFEFFs3cret", "s3cret\r\n", "\uFEFFs3cret \t\r\n\r\n", "\n s3cret"})
+    void when_an_editor_has_saved_the_file_then_the_secret_is_that_of_a_clean_one(String text) throws IOException {
+        Path file = Files.writeString(directory.resolve("secret"), text);
+
+        assertThat(SecretFile.open(file).get()).isEqualTo("s3cret");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16", "UTF-16LE", "ISO-8859-1"})
+    void when_the_file_has_another_encoding_then_the_error_names_the_cause(String encoding) throws IOException {
+        String secret = encoding.startsWith("UTF") ? "s3cret" : "s3cr\u00e9t";
+        Path file = Files.writeString(directory.resolve("secret"), secret, Charset.forName(encoding));
+
+        assertThatThrownBy(() -> SecretFile.read(file)).hasMessage("cannot read " + file + ": it is not UTF-8 text");
     }
 }

@@ -3,9 +3,10 @@ package io.heliograph.kv.zookeeper;
 import io.heliograph.kv.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.cert.CertificateEncodingException;
+import java.security.cert.X509Certificate;
 import org.apache.zookeeper.HeliographClientLimits;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ClientX509Util;
@@ -46,15 +47,16 @@ final class ClientTlsConfigurer implements AutoCloseable {
 
     private static Path joined(Path certificate, Path key) throws EnsembleUnavailableException {
         try {
+            // the client reads keys in this format only
+            StringBuilder text = new StringBuilder(Pem.encode("PRIVATE KEY", Pem.privateKey(key).getEncoded()));
+            for (X509Certificate each : Pem.certificates(certificate)) {
+                text.append(Pem.encode("CERTIFICATE", each.getEncoded()));
+            }
             // createTempFile creates the file without permissions for others
             Path joined = Files.createTempFile("heliograph-zookeeper-", ".pem");
             joined.toFile().deleteOnExit();
-            return Files.writeString(
-                    joined,
-                    // the client reads keys in this format only
-                    Pem.encode("PRIVATE KEY", Pem.privateKey(key).getEncoded())
-                            + Files.readString(certificate, StandardCharsets.US_ASCII));
-        } catch (IOException e) {
+            return Files.writeString(joined, text);
+        } catch (IOException | CertificateEncodingException e) {
             throw new EnsembleUnavailableException(
                     "cannot use certificate " + certificate + " and its key: " + e.getMessage());
         }

@@ -3,8 +3,11 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Problem;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.node.DataDirectory;
 import io.heliograph.daemon.node.SecurityWarnings;
+import io.heliograph.daemon.node.StartupException;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -26,6 +29,11 @@ final class CheckConfigCommand extends CliCommand {
     @Override
     public Integer call() throws ConfigurationException {
         Configuration configuration = config.load();
+        try {
+            DataDirectory.checkOwnerIfReadable(configuration.node().dataDir(), configuration.group(), configuration.node().id());
+        } catch (StartupException e) {
+            throw new ConfigurationException(List.of(new Problem(config.file.toString(), "node.data-dir", String.valueOf(e.getMessage()))));
+        }
         int members = configuration.raft().members().size();
         int stores = configuration.stores().size();
         ObjectNode summary = ApiClient.object()

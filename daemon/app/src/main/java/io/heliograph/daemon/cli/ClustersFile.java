@@ -127,16 +127,16 @@ final class ClustersFile {
                             message -> block.problem(key(field), message)));
         }
         for (String field : List.of("autoFailover", "autoRebuild", "strict", "sameDcOnly", "publishReplicas")) {
-            block.choice(key(field), List.of("true", "false"))
-                    .filter(text -> hasServers)
-                    .ifPresent(text -> merge(
+            block.flag(key(field))
+                    .filter(isOn -> hasServers)
+                    .ifPresent(isOn -> merge(
                             settings,
-                            ApiClient.object().put(field, text.equals("true")),
+                            ApiClient.object().put(field, isOn),
                             message -> block.problem(key(field), message)));
         }
-        block.choice(key("acceptUnboundedLoss"), List.of("true", "false"))
-                .filter("true"::equals)
-                .ifPresent(text -> acceptingUnboundedLoss.add(alias));
+        if (block.flag(key("acceptUnboundedLoss")).orElse(false)) {
+            acceptingUnboundedLoss.add(alias);
+        }
         // after publishReplicas, which it needs
         block.text(key("maxReplicaLag"))
                 .filter(text -> hasServers)

@@ -9,7 +9,6 @@ import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -205,7 +204,7 @@ final class GenerateCommand {
                 return SecretFile.open(path).get();
             } catch (IOException e) {
                 throw CliException.usage(
-                        (e instanceof NoSuchFileException ? path + " does not exist" : "cannot use " + e.getMessage())
+                        e.getMessage()
                                 + "; copy the nodes' password there, or name its directory with --passwords");
             }
         }

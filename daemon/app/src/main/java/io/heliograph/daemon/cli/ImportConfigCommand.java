@@ -131,7 +131,7 @@ final class ImportConfigCommand extends CliCommand {
 
     private static String read(Path file) {
         try {
-            return Files.readString(file);
+            return Files.readString(file).replaceFirst("^\uFEFF", "");
         } catch (NoSuchFileException e) {
             throw CliException.usage(file + ": there is no such file");
         } catch (CharacterCodingException e) {

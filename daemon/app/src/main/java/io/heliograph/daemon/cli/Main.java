@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.FileNames;
 import io.heliograph.core.config.Suggestion;
 import io.heliograph.core.config.Version;
 import io.heliograph.core.text.SafeText;
@@ -15,6 +16,7 @@ import io.heliograph.daemon.cli.terminal.StandardOutput;
 import io.heliograph.daemon.node.StartupException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -175,6 +177,7 @@ public final class Main extends ClientCommand {
                 .setHelpSectionKeys(List.of("page"))
                 .setCaseInsensitiveEnumValuesAllowed(false)
                 .registerConverter(Long.class, Main::parseNumber)
+                .registerConverter(Path.class, Main::parsePath)
                 // a value can start with @: do not replace it with the content of a file
                 .setExpandAtFiles(false)
                 .setExecutionExceptionHandler((failure, used, parsed) -> failed(failure, used.getCommand(), console))
@@ -186,6 +189,14 @@ public final class Main extends ClientCommand {
             return Long.valueOf(text);
         } catch (NumberFormatException e) {
             throw new TypeConversionException("'" + text + "' is not a whole number, or too large");
+        }
+    }
+
+    private static Path parsePath(String text) {
+        try {
+            return FileNames.resolve(Path.of(""), text);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
         }
     }
 

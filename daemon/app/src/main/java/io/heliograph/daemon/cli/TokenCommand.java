@@ -14,6 +14,7 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
+import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -194,13 +195,13 @@ final class TokenCommand implements Callable<Integer> {
 
         private static String password(Path file) {
             try {
-                String password = Files.readString(file).strip();
+                String password = SecretFile.readOnce(file);
                 if (password.length() < 12) {
                     throw CliException.refused("the password in " + file + " has fewer than 12 characters");
                 }
                 return password;
             } catch (IOException e) {
-                throw CliException.usage("cannot read " + file + ": " + e);
+                throw CliException.usage("--password-file: " + e.getMessage());
             }
         }
     }

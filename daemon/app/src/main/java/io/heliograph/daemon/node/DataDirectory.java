@@ -89,6 +89,18 @@ public final class DataDirectory implements AutoCloseable {
         return Optional.of(directory.resolve("raft"));
     }
 
+    /**
+     * Checks the owner as {@link #open} does, but without the lock. Passes if this user cannot read the directory.
+     *
+     * @throws StartupException if the data directory belongs to another node or group
+     */
+    public static void checkOwnerIfReadable(Path directory, String groupName, String node) throws StartupException {
+        Path identity = directory.resolve("node.json");
+        if (Files.isReadable(identity)) {
+            checkOwner(identity, groupName, node);
+        }
+    }
+
     private static FileChannel lock(Path directory) throws StartupException {
         try {
             // owner only: it holds data that the API shows only to administrators

@@ -275,7 +275,7 @@ class DoctorCommandTest {
         Run sql = run(SQL + " --passwords " + settings);
 
         assertThat(sql).returns(2, Run::exitCode).returns("", Run::out);
-        assertThat(sql.err()).contains(settings.resolve("monitor.password") + " does not exist");
+        assertThat(sql.err()).contains("there is no file " + settings.resolve("monitor.password"));
     }
 
     @Test

@@ -146,6 +146,9 @@ final class Binder {
     }
 
     private static @Nullable Object value(Section block, String name, Key key, Class<?> type) {
+        if (type == boolean.class) {
+            return block.flag(name).orElse(Boolean.parseBoolean(key.fallback()));
+        }
         Optional<String> text = type.isEnum() ? block.choice(name, wordsOf(type)) : block.text(name);
         try {
             if (text.isPresent()) {
@@ -167,11 +170,6 @@ final class Binder {
             return number(text, key.range().split(" to "));
         } else if (type.isEnum()) {
             return type.getEnumConstants()[wordsOf(type).indexOf(text)];
-        } else if (type == boolean.class) {
-            if (!text.equals("true") && !text.equals("false")) {
-                throw new IllegalArgumentException("should be true or false, not '" + text + "'");
-            }
-            return text.equals("true");
         } else if (type == Path.class) {
             return block.resolve(text);
         }

@@ -5,6 +5,7 @@ import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.core.layout.ServiceTemplate;
 import io.heliograph.kv.Owner;
+import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreTls;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.kubernetes.KubernetesSettings;
@@ -674,10 +675,11 @@ public record Configuration(
         /**
          * Reads the login, and returns the settings of the adapter.
          *
-         * @throws IllegalArgumentException if the file cannot be read, or holds no login
+         * @throws IOException if the file cannot be read
+         * @throws IllegalArgumentException if it holds no login
          */
-        public ZooKeeperAccessSettings settings() {
-            String login = authFile == null ? null : Section.secret(authFile);
+        public ZooKeeperAccessSettings settings() throws IOException {
+            String login = authFile == null ? null : SecretFile.read(authFile);
             return new ZooKeeperAccessSettings(
                     login, authScheme == AuthScheme.SASL, login != null && acl != Acl.OPEN, tlsSettings());
         }
@@ -707,10 +709,10 @@ public record Configuration(
         /**
          * Reads the password; null without a file.
          *
-         * @throws IllegalArgumentException if the file cannot be read
+         * @throws IOException if the file cannot be read
          */
-        public @Nullable String password() {
-            return passwordFile == null ? null : Section.secret(passwordFile);
+        public @Nullable String password() throws IOException {
+            return passwordFile == null ? null : SecretFile.read(passwordFile);
         }
 
         @Override
@@ -755,10 +757,10 @@ public record Configuration(
         /**
          * Reads the password; null without a file.
          *
-         * @throws IllegalArgumentException if the file cannot be read
+         * @throws IOException if the file cannot be read
          */
-        public @Nullable String password() {
-            return passwordFile == null ? null : Section.secret(passwordFile);
+        public @Nullable String password() throws IOException {
+            return passwordFile == null ? null : SecretFile.read(passwordFile);
         }
 
         @Override

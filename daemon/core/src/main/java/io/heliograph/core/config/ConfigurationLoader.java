@@ -90,6 +90,7 @@ public final class ConfigurationLoader {
     // blocks are read in the order of Configuration: later checks use these
     private String self = "";
     private Map<String, Member> members = Map.of();
+    private String raftListen = "";
     private String masterPrefix = "";
     private ConsulEnvironment consulEnvironment = ConsulEnvironment.NONE;
     private final List<Store> stores = new ArrayList<>();
@@ -146,11 +147,16 @@ public final class ConfigurationLoader {
 
     private Node check(Node node, Section at) {
         self = at.text("id").orElse("");
+        Stream.iterate(node.dataDir(), Objects::nonNull, Path::getParent)
+                .filter(Files::exists)
+                .findFirst()
+                .filter(existing -> !Files.isDirectory(existing))
+                .ifPresent(file -> at.problem("data-dir", file + " is not a directory"));
         return node;
     }
 
     private Member check(Member member, Section at) {
-        String url = member.http().replaceFirst("/$", "");
+        String url = member.http().replaceFirst("/+$", "");
         return new Member(member.raft(), check(at, "http", () -> checkUrl(url)) ? url : "");
     }
 
@@ -174,6 +180,7 @@ public final class ConfigurationLoader {
 
     private Raft check(Raft raft, Section at) {
         members = raft.members();
+        raftListen = raft.listen();
         if (members.isEmpty()) {
             at.problem("members", "is missing: list every node of the group, including this one");
         } else if (!self.isEmpty() && !members.containsKey(self)) {
@@ -256,6 +263,9 @@ public final class ConfigurationLoader {
         if (http.auth() == null) {
             checkNone(at, "auth", "tokens-file", http.listen());
         }
+        if (!raftListen.isEmpty() && !http.listen().isEmpty() && overlap(HostPort.parse(raftListen), HostPort.parse(http.listen()))) {
+            at.problem("listen", http.listen() + " has the port of raft.listen; choose another port");
+        }
         Set<String> hosts = new HashSet<>(http.hosts());
         members.values().stream()
                 .filter(member -> !member.http().isEmpty())
@@ -264,6 +274,11 @@ public final class ConfigurationLoader {
                 .filter(address -> !address.isEmpty())
                 .forEach(address -> hosts.add(HostPort.parse(address).host()));
         return new Http(http.listen(), http.requestTimeout(), http.auth(), http.tls(), http.stateChangingGets(), hosts);
+    }
+
+    private static boolean overlap(HostPort one, HostPort other) {
+        return one.equals(other)
+                || (one.port() == other.port() && Stream.of(one.host(), other.host()).anyMatch(Set.of("0.0.0.0", "::")::contains));
     }
 
     /** An empty prefix stands for all keys. */
@@ -313,9 +328,7 @@ public final class ConfigurationLoader {
     }
 
     private UserLogin check(UserLogin login, Section at) {
-        if (!Files.isReadable(login.passwordFile())) {
-            at.problem("password-file", "cannot read " + login.passwordFile());
-        }
+        check(at, "password-file", () -> SecretFile.open(login.passwordFile()));
         return login;
     }
 
@@ -330,10 +343,8 @@ public final class ConfigurationLoader {
     }
 
     private static void checkProgram(Section at, String key, @Nullable Path program) {
-        if (program != null && !Files.isRegularFile(program)) {
-            at.problem(key, "cannot run " + program + ": there is no such file; install it, or correct the path");
-        } else if (program != null && !Files.isExecutable(program)) {
-            at.problem(key, "cannot run " + program + ": it is not executable for this user; run chmod +x on it");
+        if (program != null) {
+            check(at, key, () -> ProgramFile.check(program));
         }
     }
 
@@ -351,8 +362,8 @@ public final class ConfigurationLoader {
         }
         checkProgram(at, "command", receivers.command());
         Path secret = receivers.secretFile();
-        if (secret != null && !Files.isReadable(secret)) {
-            at.problem("secret-file", "cannot read " + secret);
+        if (secret != null) {
+            check(at, "secret-file", () -> SecretFile.open(secret));
         }
         return receivers;
     }
@@ -417,7 +428,7 @@ public final class ConfigurationLoader {
 
     private ConsulStore check(ConsulStore read, Section at) {
         Path token = read.tokenFile();
-        if (token != null && check(at, "token-file", () -> Section.secret(token))) {
+        if (token != null) {
             check(at, "token-file", () -> SecretFile.open(token));
         }
         Duration timeout = read.options().timeout();

@@ -3,6 +3,8 @@ package io.heliograph.core.config;
 import io.heliograph.core.config.Configuration.Store;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.core.text.Redactor;
+import io.heliograph.kv.SecretFile;
+import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,8 +169,8 @@ public final class ConfigurationSecrets {
 
     private static String content(Path file) {
         try {
-            return Section.secret(file);
-        } catch (IllegalArgumentException unreadable) {
+            return SecretFile.read(file);
+        } catch (IOException unreadable) {
             return "";
         }
     }

@@ -8,7 +8,6 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,10 +19,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
 import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /** A YAML file with the environment variables that override it. Collects the problems found in both. */
 public final class ConfigurationSource {
@@ -33,6 +37,7 @@ public final class ConfigurationSource {
     /** Bounds the memory for problems of a hostile file. */
     private static final int MAX_PROBLEMS = 1_000;
 
+    private static final int MAX_DEPTH = 50;
     private static final String VARIABLE_PREFIX = "HELIOGRAPH_";
 
     /** Variables of the start script, the command line, the hooks and the Compose file, which override no key. */
@@ -70,8 +75,13 @@ public final class ConfigurationSource {
     public Section read(Content content, int maxMiB) throws ConfigurationException {
         LoaderOptions options = new LoaderOptions();
         options.setCodePointLimit(maxMiB * MIB);
+        options.setMaxAliasesForCollections(Integer.MAX_VALUE); // expandedSize is the limit
         try {
-            return new Section(this, "", new Yaml(options).compose(new StringReader(text(content, maxMiB))));
+            Node root = new Yaml(options).compose(new StringReader(text(content, maxMiB)));
+            if (root != null) {
+                expandedSize(root, 0, maxMiB);
+            }
+            return new Section(this, "", root);
         } catch (NoSuchFileException e) {
             throw fatal(0, "there is no such file");
         } catch (AccessDeniedException e) {
@@ -103,6 +113,26 @@ public final class ConfigurationSource {
                 .toString();
     }
 
+    /** Counts a value again for each alias of it, so that a small file cannot stand for a huge or endless one. */
+    private long expandedSize(Node node, int depth, int maxMiB) throws ConfigurationException {
+        if (node instanceof ScalarNode scalar) {
+            return scalar.getValue().length();
+        } else if (depth > MAX_DEPTH) {
+            throw fatal(0, "nests more than " + MAX_DEPTH + " levels when its anchors are expanded");
+        }
+        List<Node> children = node instanceof MappingNode mapping
+                ? mapping.getValue().stream().flatMap(tuple -> Stream.of(tuple.getKeyNode(), tuple.getValueNode())).toList()
+                : node instanceof SequenceNode sequence ? sequence.getValue() : List.of();
+        long size = 0;
+        for (Node child : children) {
+            size += 1 + expandedSize(child, depth + 1, maxMiB);
+            if (size > (long) maxMiB * MIB) {
+                throw fatal(0, "is larger than " + maxMiB + " MiB when its anchors are expanded");
+            }
+        }
+        return size;
+    }
+
     private ConfigurationException fatal(int line, String message) {
         problem(line, "", message);
         return new ConfigurationException(problems);
@@ -125,11 +155,10 @@ public final class ConfigurationSource {
     /**
      * Resolves a file name in the configuration, relative to the directory of the configuration file.
      *
-     * @throws InvalidPathException when the name is not a valid path
+     * @throws IllegalArgumentException as {@link FileNames#resolve}
      */
     public Path resolve(String name) {
-        Path directory = file.toAbsolutePath().getParent();
-        return directory == null ? Path.of(name) : directory.resolve(name).normalize();
+        return FileNames.resolve(file.toAbsolutePath().resolveSibling(""), name).normalize();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.heliograph.core.config;
 
 import io.heliograph.core.auth.Tokens;
+import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,7 +100,7 @@ public final class ReloadingTokens implements Supplier<Tokens> {
 
     private boolean isBlank() {
         try {
-            return Files.readString(file).isBlank();
+            return SecretFile.read(file).isEmpty();
         } catch (IOException e) {
             return true;
         }

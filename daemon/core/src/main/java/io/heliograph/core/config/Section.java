@@ -1,9 +1,6 @@
 package io.heliograph.core.config;
 
 import io.heliograph.core.config.ConfigurationSource.Variable;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,6 +20,7 @@ import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
+import org.yaml.snakeyaml.nodes.Tag;
 
 /**
  * One YAML mapping of a configuration file. Environment variables override its values. {@link #done} reports the keys
@@ -40,7 +38,6 @@ public final class Section {
     private static final Pattern SEPARATOR = Pattern.compile("[^A-Z0-9]");
     private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
     private static final int MAX_ITEMS = 256;
-    private static final int MAX_SECRET_BYTES = 64 * 1024;
 
     private final ConfigurationSource source;
     private final String path;
@@ -58,7 +55,8 @@ public final class Section {
         this.path = path;
         this.line = node == null ? 0 : lineOf(node);
         if (node instanceof MappingNode mapping) {
-            mapping.getValue().forEach(this::add);
+            mapping.getValue().stream().filter(tuple -> !isMerge(tuple)).forEach(this::add);
+            merge(mapping);
         } else if (node != null && !isEmpty(node)) {
             source.problem(line, path, "should be a block of keys");
         }
@@ -71,6 +69,24 @@ public final class Section {
 
     private static int lineOf(Node node) {
         return node.getStartMark().getLine() + 1;
+    }
+
+    private static boolean isMerge(NodeTuple tuple) {
+        return tuple.getKeyNode().getTag().equals(Tag.MERGE);
+    }
+
+    /**
+     * Adds the keys of the blocks under {@code <<} that are not set yet (https://yaml.org/type/merge.html). SnakeYAML would merge before {@link ConfigurationSource} has limited the size of the result.
+     */
+    private void merge(MappingNode mapping) {
+        for (NodeTuple tuple : mapping.getValue()) {
+            if (isMerge(tuple)) {
+                Node value = tuple.getValueNode();
+                for (Node block : value instanceof SequenceNode several ? several.getValue() : List.of(value)) {
+                    new Section(source, path, block).values.forEach(values::putIfAbsent);
+                }
+            }
+        }
     }
 
     private void add(NodeTuple tuple) {
@@ -225,6 +241,16 @@ public final class Section {
         return text.filter(words::contains);
     }
 
+    /** True or false, in any case; empty when {@code key} is not set, or after recording a problem. */
+    public Optional<Boolean> flag(String key) {
+        Optional<String> text = text(key);
+        if (text.isPresent() && !text.get().matches("(?i)true|false")) {
+            problem(key, "should be true or false, not '" + text.get() + "'");
+            return Optional.empty();
+        }
+        return text.map(Boolean::parseBoolean);
+    }
+
     /** A list of texts, or one text with commas between them. */
     public List<String> texts(String key, String fallback) {
         if (isValue(key) || !(node(key) instanceof SequenceNode sequence)) {
@@ -247,27 +273,6 @@ public final class Section {
     /** A path relative to the directory of the file. */
     Path resolve(String name) {
         return source.resolve(name);
-    }
-
-    /**
-     * The content of a file, without surrounding spaces.
-     *
-     * @throws IllegalArgumentException with one line that does not quote the content
-     */
-    static String secret(Path file) {
-        try {
-            if (Files.size(file) > MAX_SECRET_BYTES) {
-                throw new IllegalArgumentException(file + " is too large for a secret");
-            }
-            if (!Files.isRegularFile(file)) {
-                throw new IllegalArgumentException("cannot read " + file + ": not a regular file");
-            }
-            return Files.readString(file).strip();
-        } catch (NoSuchFileException e) {
-            throw new IllegalArgumentException("there is no file " + file, e);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("cannot read " + file + ": " + e.getMessage(), e);
-        }
     }
 
     /** The block under {@code key}; without keys when {@code key} is not set. */

@@ -2,6 +2,7 @@ package io.heliograph.core.stores;
 
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoreResult;
@@ -164,8 +165,8 @@ final class ReopeningAdapter implements StoreAdapter {
     private static boolean isEmpty(Path file, BasicFileAttributes attributes) throws IOException {
         return attributes.size() == 0
                 || (attributes.isRegularFile()
-                        && attributes.size() <= "\r\n".length()
-                        && Files.readString(file, StandardCharsets.ISO_8859_1).isBlank());
+                        && attributes.size() <= "\uFEFF\r\n".getBytes(StandardCharsets.UTF_8).length
+                        && SecretFile.read(file).isEmpty());
     }
 
     @Override

@@ -57,7 +57,11 @@ public final class CliSettings {
         for (String key : List.of("token-file", "ca", "certificate", "key")) {
             root.text(key).ifPresent(name -> {
                 boolean isBelowHome = name.startsWith("~/") && home.isPresent();
-                files.put(key, isBelowHome ? home.get().resolve(name.substring(2)) : source.resolve(name));
+                try {
+                    files.put(key, isBelowHome ? home.get().resolve(name.substring(2)) : source.resolve(name));
+                } catch (IllegalArgumentException e) {
+                    root.problem(key, String.valueOf(e.getMessage()));
+                }
                 places.put(key, root.place(key));
             });
         }

@@ -3,12 +3,9 @@ package io.heliograph.daemon.cli.client;
 import io.heliograph.core.config.HttpsFiles;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.kv.SecretFile;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Optional;
@@ -21,7 +18,6 @@ import java.util.Optional;
  */
 public record ClientCredentials(Optional<String> authorization, HttpsFiles files) {
 
-    private static final int MAX_TOKEN_FILE_BYTES = 64 * 1024;
     private static final int MAX_TOKEN_CHARS = 4096;
 
     /**
@@ -42,18 +38,9 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
     /** The same for a token in a file. */
     public static String bearer(Path file, String origin) {
         try {
-            if (Files.size(file) > MAX_TOKEN_FILE_BYTES) {
-                throw CliException.usage(origin + ": " + file + " is too large for a token");
-            }
-            return bearer(Files.readString(file, StandardCharsets.UTF_8), origin + ": " + file);
-        } catch (NoSuchFileException e) {
-            throw CliException.usage(origin + ": there is no file " + file);
-        } catch (AccessDeniedException e) {
-            throw CliException.usage(origin + ": cannot read " + file + ": permission denied");
-        } catch (CharacterCodingException e) {
-            throw CliException.usage(origin + ": " + file + " should contain one token and nothing else");
+            return bearer(SecretFile.readOnce(file), origin + ": " + file);
         } catch (IOException e) {
-            throw CliException.usage(origin + ": cannot read " + file + ": " + e.getMessage());
+            throw CliException.usage(origin + ": " + e.getMessage());
         }
     }
 

@@ -453,7 +453,9 @@ public final class Daemon implements AutoCloseable {
             DatabaseLogins logins) {
 
         Map<Monitoring.Kind, DatabaseProbe> probes = controller.settings().probes();
-        List<UnencryptedSecret> secrets = Stream.concat(logins.unencrypted(probes), stores.unencrypted().stream())
+        List<UnencryptedSecret> secrets = Stream.of(
+                        check.unencrypted().stream(), logins.unencrypted(probes), stores.unencrypted().stream())
+                .flatMap(each -> each)
                 .toList();
         return Stream.of(
                         delivery.replicaListWarnings().stream(),

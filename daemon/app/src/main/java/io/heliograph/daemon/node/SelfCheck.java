@@ -4,8 +4,10 @@ import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Impact;
+import io.heliograph.core.condition.UnencryptedSecret;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Loopback;
 import io.heliograph.core.config.Problem;
 import io.heliograph.kv.Pem;
 import io.heliograph.raft.net.ChangedFiles;
@@ -53,8 +55,9 @@ public final class SelfCheck {
     private final FileReload.FileLoader loader;
     private final Configuration running;
     private final InstantSource clock;
+    private final boolean takesClearTokens;
     /** The newest valid content of the file. */
-    private Configuration latest;
+    private volatile Configuration latest;
 
     private List<Problem> errors = List.of();
     private List<String> needingRestart = List.of();
@@ -71,6 +74,8 @@ public final class SelfCheck {
         this.loader = loader;
         this.running = running;
         this.clock = clock;
+        Configuration.Http http = running.http();
+        this.takesClearTokens = http.auth() != null && http.tls() == null && !Loopback.isLoopback(http.listen());
         this.latest = running;
         this.changes = watch(file, running);
         this.certificates = certificates(running);
@@ -80,6 +85,15 @@ public final class SelfCheck {
     /** Returns at most one warning about certificates and one about the configuration. */
     public List<ActiveCondition> warnings() {
         return warnings;
+    }
+
+    /** The API's tokens, if they reach this node in clear and its file does not permit that. Any thread may call it. */
+    public Optional<UnencryptedSecret> unencrypted() {
+        return takesClearTokens && !latest.http().allowsClearTokens()
+                ? Optional.of(new UnencryptedSecret(
+                        "API tokens reach http.listen " + running.http().listen() + " without TLS",
+                        "Set http.tls to a certificate and its key, or to none if you trust the network."))
+                : Optional.empty();
     }
 
     /** Rereads the files if necessary, and updates the warnings. Call it every {@link #PAUSE}. */

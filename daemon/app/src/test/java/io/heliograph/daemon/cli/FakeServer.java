@@ -112,6 +112,9 @@ public final class FakeServer implements AutoCloseable {
                     .add("Set-Cookie", "heliograph-stamp=" + stamp.getAndIncrement() + "; Path=/v1");
         }
         if (exchange.getRequestURI().getPath().equals("/health/live")) {
+            if (livenessStatus == 301) {
+                exchange.getResponseHeaders().add("Location", url().replace("http:", "https:") + "/health/live");
+            }
             exchange.sendResponseHeaders(livenessStatus, -1);
             exchange.close();
             return;

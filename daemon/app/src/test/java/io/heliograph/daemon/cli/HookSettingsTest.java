@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,8 +44,12 @@ class HookSettingsTest {
     }
 
     private Run hook() throws Exception {
+        return hook("30");
+    }
+
+    private Run hook(String seconds) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("../../deploy/hooks/heliograph-publish", "orders", "db1:3306");
-        builder.environment().putAll(Map.of("HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", "10"));
+        builder.environment().putAll(Map.of("HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", seconds));
         Process process = builder.start();
         String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Run(process.waitFor(), "", err);
@@ -98,5 +103,21 @@ class HookSettingsTest {
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).contains(name + " is not UTF-8");
+    }
+
+    @Tag("ci")
+    @ParameterizedTest
+    @ValueSource(ints = {301, 400})
+    void when_the_server_expects_tls_then_neither_the_command_nor_the_hook_sends_the_token_in_clear(int status) throws Exception {
+        server.livenessStatus = status;
+        Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\ntoken-file: write.token\n");
+        Files.writeString(files.resolve("write.token"), "write.secret\n");
+        Map<String, String> user = Map.of("HOME", home.toString());
+
+        Run.with(user, "leader").expectFailure(3, "use https://");
+        Run.with(user, "submit", "-e", DOWN + "," + server.url()).expectFailure(3, "use https://");
+        assertThat(hook("0").exitCode()).isEqualTo(3);
+
+        assertThat(tokens()).isEmpty();
     }
 }

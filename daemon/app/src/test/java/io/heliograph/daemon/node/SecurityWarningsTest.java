@@ -30,7 +30,7 @@ class SecurityWarningsTest {
                 "orders",
                 new Configuration.Node("dc1", FILE, null),
                 new Configuration.Raft(raft, Duration.ofSeconds(1), Map.of(), raftTls),
-                new Configuration.Http(http, Duration.ofSeconds(1), auth, httpTls, false, Set.of()),
+                new Configuration.Http(http, Duration.ofSeconds(1), auth, httpTls, false, Set.of(), false),
                 new Configuration.Kv("p", "mysql/replicas", List.of()),
                 new Configuration.Snapshot(Duration.ofSeconds(1)),
                 Defaults.LOG,

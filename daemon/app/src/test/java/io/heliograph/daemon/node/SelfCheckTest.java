@@ -1,6 +1,7 @@
 package io.heliograph.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -148,5 +150,26 @@ class SelfCheckTest {
 
         now = end.plusSeconds(1);
         assertThat(warnings()).extracting(ActiveCondition::severity).containsExactly(Condition.Severity.CRITICAL);
+    }
+
+    @Test
+    void when_tokens_cross_the_network_in_clear_then_the_node_reports_it_until_its_file_permits_that() throws Exception {
+        Files.writeString(directory.resolve("tokens.yaml"), "tokens: {}\n");
+        Path file = write("");
+        Map<String, String> environment = new HashMap<>(Map.of("HELIOGRAPH_HTTP_AUTH_TOKENS_FILE", "tokens.yaml"));
+        FileReload.FileLoader loader = () -> ConfigurationLoader.load(file, environment);
+        assertThat(new SelfCheck(file, loader, loader.load(), () -> now).unencrypted()).as("on loopback").isEmpty();
+
+        environment.put("HELIOGRAPH_HTTP_LISTEN", "0.0.0.0:3000");
+        check = new SelfCheck(file, loader, loader.load(), () -> now);
+        assertThat(check.unencrypted().orElseThrow().step()).contains("http.tls");
+
+        environment.put("HELIOGRAPH_HTTP_TLS", "none");
+        now = now.plusSeconds(3600);
+        assertThat(warnings()).isEmpty();
+        assertThat(check.unencrypted()).isEmpty();
+
+        environment.put("HELIOGRAPH_HTTP_TLS", "false");
+        assertThatThrownBy(loader::load).hasMessageContaining("http.tls: should be 'none' or a block");
     }
 }

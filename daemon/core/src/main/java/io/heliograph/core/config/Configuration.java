@@ -129,19 +129,21 @@ public record Configuration(
      * @param requestTimeout How long a write may wait for a majority of the nodes to commit it.
      * @param auth Authentication of the API. Set `tokens-file`, or write `none` to give every client full access. If
      *     you do neither, `http.listen` must be a loopback address.
-     * @param tls certificates; null without TLS
+     * @param tls TLS for the API. Set `certificate` and `key`, or write `none` to let tokens cross the network in clear. If you do neither, a node that takes tokens beyond loopback reports a problem.
      * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state.
      *     orchestrator's own clients send such requests. Of Heliograph's commands, only `heliograph -c api` does.
      * @param hosts Other host names under which clients reach this node, such as the name of a proxy. A node without
      *     authentication rejects requests whose `Host` header has an unknown name.
+     * @param allowsClearTokens whether {@code tls} is {@code none}
      */
     public record Http(
             @Key(type = Key.ADDRESS) String listen,
             @Key(fallback = "5s", range = "100ms to 300s") Duration requestTimeout,
             @Key(none = true) @Nullable Auth auth,
-            @Key @Nullable HttpTls tls,
+            @Key(none = true) @Nullable HttpTls tls,
             @Key(fallback = "false") boolean stateChangingGets,
-            @Key(type = "names, separated by commas") Set<String> hosts) {
+            @Key(type = "names, separated by commas") Set<String> hosts,
+            boolean allowsClearTokens) {
 
         public Http {
             hosts = hosts.stream().map(host -> host.toLowerCase(Locale.ROOT)).collect(Collectors.toUnmodifiableSet());

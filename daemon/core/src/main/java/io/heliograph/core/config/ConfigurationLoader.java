@@ -263,6 +263,10 @@ public final class ConfigurationLoader {
         if (http.auth() == null) {
             checkNone(at, "auth", "tokens-file", http.listen());
         }
+        if (http.tls() == null) {
+            // a file with neither must still start: SelfCheck reports it
+            checkNone(at, "tls", "certificate and key", "");
+        }
         if (!raftListen.isEmpty() && !http.listen().isEmpty() && overlap(HostPort.parse(raftListen), HostPort.parse(http.listen()))) {
             at.problem("listen", http.listen() + " has the port of raft.listen; choose another port");
         }
@@ -273,7 +277,7 @@ public final class ConfigurationLoader {
         Stream.concat(Stream.of(http.listen()), members.values().stream().map(Member::raft))
                 .filter(address -> !address.isEmpty())
                 .forEach(address -> hosts.add(HostPort.parse(address).host()));
-        return new Http(http.listen(), http.requestTimeout(), http.auth(), http.tls(), http.stateChangingGets(), hosts);
+        return new Http(http.listen(), http.requestTimeout(), http.auth(), http.tls(), http.stateChangingGets(), hosts, at.isValue("tls"));
     }
 
     private static boolean overlap(HostPort one, HostPort other) {

@@ -41,6 +41,8 @@ import org.jspecify.annotations.Nullable;
  * it has no quorum or has not caught up, and, for reads, when no response arrived. It never retries a write whose
  * outcome is unknown.
  *
+ * <p>Credentials go to an {@code http} endpoint only after the liveness check, which carries none, has shown that the server does not expect TLS. That server's {@code http.tls} decides whether clear text is permitted.
+ *
  * <p>Every write carries a <i>stamp</i>, the group's clock as a node has read it just before. With it, the group can
  * refuse a write that arrives after this client has timed out, and after a later write.
  */
@@ -89,6 +91,7 @@ public final class ApiClient {
     private final Duration timeout;
     private final Consumer<String> log;
     private final HttpTransport http;
+    private final boolean hasAuthorization;
     private @Nullable Endpoint current;
     private Consumer<String> notes = line -> {};
     private String addressOption = "--endpoint or HELIOGRAPH_ENDPOINTS";
@@ -108,6 +111,7 @@ public final class ApiClient {
         this.timeout = timeout;
         this.log = log;
         this.http = new HttpTransport(credentials);
+        this.hasAuthorization = credentials.authorization().isPresent();
     }
 
     /**
@@ -235,7 +239,7 @@ public final class ApiClient {
             Endpoint endpoint = queue.remove(0);
             try {
                 boolean needsStamp = request.isWrite() && stamp == null;
-                if (hasChoice || needsStamp) {
+                if (hasChoice || needsStamp || (current == null && isExposing(endpoint))) {
                     long asked = System.nanoTime();
                     boolean isHurried = hasChoice && timeout.compareTo(LIVENESS_TIMEOUT) > 0;
                     RawResponse live = checkLiveness(endpoint, needsStamp, isHurried ? LIVENESS_TIMEOUT : timeout);
@@ -325,7 +329,8 @@ public final class ApiClient {
         CompletableFuture<?>[] all = candidates.stream()
                 .map(endpoint -> CompletableFuture.runAsync(() -> {
                     try {
-                        if (!isProxyError(http.send(endpoint.at("/health/live"), "GET", "", timeout))) {
+                        RawResponse raw = http.send(endpoint.at("/health/live"), "GET", "", timeout);
+                        if (!isProxyError(raw) && !expectsTls(endpoint, raw)) {
                             first.complete(endpoint);
                         }
                     } catch (IOException e) {
@@ -358,6 +363,8 @@ public final class ApiClient {
         }
         if (isProxyError(raw)) {
             throw new TryNextNodeException(describeProxyError(endpoint, raw), Contact.CONNECTION);
+        } else if (expectsTls(endpoint, raw)) {
+            throw new TryNextNodeException(endpoint + " responded with " + raw.status() + ", so it got no token; use https://", Contact.CONNECTION);
         } else if (wantsStamp && prefersCurrentNode && raw.status() == 503) {
             JsonNode problem = json(endpoint, raw);
             throw new TryNextNodeException(
@@ -368,6 +375,15 @@ public final class ApiClient {
                     Contact.RESPONSE);
         }
         return raw;
+    }
+
+    private boolean isExposing(Endpoint endpoint) {
+        return hasAuthorization && !endpoint.at("/").isHttps();
+    }
+
+    /** Proxies respond to clear text on their TLS port with 400, and on their other port with a redirect. */
+    private boolean expectsTls(Endpoint endpoint, RawResponse live) {
+        return isExposing(endpoint) && live.status() >= 300 && live.status() <= 400;
     }
 
     private static String describeBreak(Endpoint endpoint, IOException e) {

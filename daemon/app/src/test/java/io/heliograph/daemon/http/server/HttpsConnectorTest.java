@@ -64,7 +64,7 @@ class HttpsConnectorTest {
                         null,
                         new HttpTls(CERTIFICATE, KEY, CA),
                         false,
-                        Set.of()),
+                        Set.of(), false),
                 Authenticator.requiring(() -> KNOWN, InstantSource.system()));
         server.serve(new Router()
                 .add("GET", "/x", request -> ApiResponse.text(200, described(request.caller())))
@@ -142,7 +142,7 @@ class HttpsConnectorTest {
         HttpTls files = new HttpTls(certificate, key, null);
         try (LogLines lines = LogLines.of(HttpsConnector.class.getName());
                 ApiServer server = ApiServer.open(
-                        new Http("127.0.0.1:" + port, Duration.ofSeconds(1), null, files, false, Set.of()),
+                        new Http("127.0.0.1:" + port, Duration.ofSeconds(1), null, files, false, Set.of(), false),
                         Authenticator.open())) {
             server.serve(new Router().add("GET", "/open", RouteAccess.OPEN, request -> ApiResponse.text(200, "here")));
             FileTime time = FileTime.from(Instant.parse("2030-01-01T00:00:00Z"));
@@ -174,7 +174,7 @@ class HttpsConnectorTest {
                                         null,
                                         new HttpTls(KEY, KEY, null),
                                         false,
-                                        Set.of()),
+                                        Set.of(), false),
                                 Authenticator.open())
                         .close())
                 .withMessageStartingWith("http.tls: ");

@@ -164,7 +164,8 @@ class HostPortTest {
 
     @Property(seed = "1")
     void when_a_library_prints_an_ip_address_then_it_is_parsed_as_that_address(
-            @ForAll("ipAddresses") byte[] bytes, @ForAll @IntRange(min = 1, max = 65_535) int port) throws UnknownHostException {
+            @ForAll("ipAddresses") byte[] bytes, @ForAll @IntRange(min = 1, max = 65_535) int port)
+            throws UnknownHostException {
         InetAddress address = InetAddress.getByAddress(bytes);
         for (String host : List.of(address.getHostAddress(), InetAddresses.toAddrString(address))) {
             for (String text : List.of(host + ":" + port, "[" + host + "]:" + port)) {

@@ -123,11 +123,18 @@ class CommandTest {
 
     @Provide
     Arbitrary<String> aliases() {
-        return Arbitraries.strings().alpha().numeric().withChars("._-:@+=~,\u00e9\u6f22").ofMinLength(1).ofMaxLength(128).filter(alias -> !alias.matches("\\.\\.?"));
+        return Arbitraries.strings()
+                .alpha()
+                .numeric()
+                .withChars("._-:@+=~,\u00e9\u6f22")
+                .ofMinLength(1)
+                .ofMaxLength(128)
+                .filter(alias -> !alias.matches("\\.\\.?"));
     }
 
     @Property(seed = "1")
-    void when_an_alias_has_only_documented_characters_then_every_store_can_hold_its_key(@ForAll("aliases") String alias) {
+    void when_an_alias_has_only_documented_characters_then_every_store_can_hold_its_key(
+            @ForAll("aliases") String alias) {
         assertThatCode(() -> {
                     Command.checkAlias(alias);
                     Limits.checkKey("p".repeat(100) + "/" + alias + "/hostname");

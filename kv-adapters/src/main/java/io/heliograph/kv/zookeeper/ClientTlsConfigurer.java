@@ -48,7 +48,8 @@ final class ClientTlsConfigurer implements AutoCloseable {
     private static Path joined(Path certificate, Path key) throws EnsembleUnavailableException {
         try {
             // the client reads keys in this format only
-            StringBuilder text = new StringBuilder(Pem.encode("PRIVATE KEY", Pem.privateKey(key).getEncoded()));
+            StringBuilder text = new StringBuilder(
+                    Pem.encode("PRIVATE KEY", Pem.privateKey(key).getEncoded()));
             for (X509Certificate each : Pem.certificates(certificate)) {
                 text.append(Pem.encode("CERTIFICATE", each.getEncoded()));
             }

@@ -28,7 +28,10 @@ final class AdoptCommand extends ClientCommand {
 
     private static final String EPOCH = "/v1/epoch";
 
-    @Option(names = "--store", paramLabel = "STORE", description = "The store to use. Give its name. Default: all stores.")
+    @Option(
+            names = "--store",
+            paramLabel = "STORE",
+            description = "The store to use. Give its name. Default: all stores.")
     String store = "";
 
     @Option(names = "--dry-run", description = "Only check, and show what would happen.")

@@ -30,9 +30,13 @@ final class CheckConfigCommand extends CliCommand {
     public Integer call() throws ConfigurationException {
         Configuration configuration = config.load();
         try {
-            DataDirectory.checkOwnerIfReadable(configuration.node().dataDir(), configuration.group(), configuration.node().id());
+            DataDirectory.checkOwnerIfReadable(
+                    configuration.node().dataDir(),
+                    configuration.group(),
+                    configuration.node().id());
         } catch (StartupException e) {
-            throw new ConfigurationException(List.of(new Problem(config.file.toString(), "node.data-dir", String.valueOf(e.getMessage()))));
+            throw new ConfigurationException(
+                    List.of(new Problem(config.file.toString(), "node.data-dir", String.valueOf(e.getMessage()))));
         }
         int members = configuration.raft().members().size();
         int stores = configuration.stores().size();

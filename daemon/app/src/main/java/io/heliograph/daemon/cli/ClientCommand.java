@@ -37,7 +37,8 @@ abstract class ClientCommand extends CliCommand {
             split = ",",
             description = {
                 "The URL of a node. To try several nodes in turn, repeat the option or use commas. The default"
-                        + " comes from $" + ENDPOINTS_VARIABLE + ", from cli.yaml or from this machine's node, and is otherwise",
+                        + " comes from $" + ENDPOINTS_VARIABLE
+                        + ", from cli.yaml or from this machine's node, and is otherwise",
                 DEFAULT_ENDPOINT
             })
     @Nullable
@@ -117,7 +118,8 @@ abstract class ClientCommand extends CliCommand {
     ApiClient api(List<Endpoint> nodes, Duration requestTimeout) {
         isJson(); // errors of the client use the chosen format
         boolean isVerbose = option(command -> command.verbose ? Boolean.TRUE : null) != null;
-        ApiClient client = new ApiClient(nodes, credentials(nodes), requestTimeout, isVerbose ? console()::printNote : line -> {})
+        ApiClient client = new ApiClient(
+                        nodes, credentials(nodes), requestTimeout, isVerbose ? console()::printNote : line -> {})
                 .noting(this::noteOnce);
         Path node = ConfigOption.defaultFile(console().environment().variables());
         // also true if the directory is closed to this user
@@ -165,7 +167,9 @@ abstract class ClientCommand extends CliCommand {
 
     /** Endpoints when neither an option, nor the environment, nor the settings name any. */
     List<Endpoint> fallbackEndpoints() {
-        return List.of(LocalNodeAccess.find(console().environment()).map(LocalNodeAccess::own).orElseGet(() -> Endpoint.parse(DEFAULT_ENDPOINT)));
+        return List.of(LocalNodeAccess.find(console().environment())
+                .map(LocalNodeAccess::own)
+                .orElseGet(() -> Endpoint.parse(DEFAULT_ENDPOINT)));
     }
 
     private ClientCredentials credentials(List<Endpoint> nodes) {
@@ -174,11 +178,11 @@ abstract class ClientCommand extends CliCommand {
         if (own.isPresent() != ownKey.isPresent()) {
             throw CliException.usage("--certificate and --key belong together: give both");
         }
-        Optional<LocalNodeAccess> local = LocalNodeAccess.find(console().environment()).filter(node -> node.members().containsAll(nodes));
-        Optional<String> authorization = authorization()
-                .or(() -> local.filter(node -> own.isEmpty())
-                        .flatMap(LocalNodeAccess::tokenFile)
-                        .map(file -> ClientCredentials.bearer(file, "the token of this machine's node")));
+        Optional<LocalNodeAccess> local = LocalNodeAccess.find(console().environment())
+                .filter(node -> node.members().containsAll(nodes));
+        Optional<String> authorization = authorization().or(() -> local.filter(node -> own.isEmpty())
+                .flatMap(LocalNodeAccess::tokenFile)
+                .map(file -> ClientCredentials.bearer(file, "the token of this machine's node")));
         Optional<Path> trusted = file("ca", command -> command.ca).or(() -> local.flatMap(LocalNodeAccess::ca));
         return new ClientCredentials(authorization, new HttpsFiles(trusted, own, ownKey));
     }

@@ -204,8 +204,7 @@ final class GenerateCommand {
                 return SecretFile.open(path).get();
             } catch (IOException e) {
                 throw CliException.usage(
-                        e.getMessage()
-                                + "; copy the nodes' password there, or name its directory with --passwords");
+                        e.getMessage() + "; copy the nodes' password there, or name its directory with --passwords");
             }
         }
     }

@@ -49,9 +49,10 @@ final class InitCommand extends CliCommand {
     @Option(
             names = "--store",
             paramLabel = "STORE",
-            description = "The store to use. With consul, zookeeper or etcd, each node writes to that store on its own machine."
-                    + " For one node or another address, write [NODE=]TYPE[:ADDRESS], as in dc1=zookeeper:zk1,zk2."
-                    + " You can repeat the option. A node that has stores keeps them.")
+            description =
+                    "The store to use. With consul, zookeeper or etcd, each node writes to that store on its own machine."
+                            + " For one node or another address, write [NODE=]TYPE[:ADDRESS], as in dc1=zookeeper:zk1,zk2."
+                            + " You can repeat the option. A node that has stores keeps them.")
     List<String> stores = new ArrayList<>();
 
     @Option(
@@ -135,7 +136,9 @@ final class InitCommand extends CliCommand {
         List<String> ids = written.created().stream().map(Node::id).toList();
         List<String> next = next(target, deployment.nodes(), written);
         if (!written.keepingStores().isEmpty()) {
-            console().printNote("--store did not change " + ids(written.keepingStores()) + "; edit the stores in heliograph.yaml");
+            console()
+                    .printNote("--store did not change " + ids(written.keepingStores())
+                            + "; edit the stores in heliograph.yaml");
         }
         ObjectNode output = ApiClient.object().put("directory", target.toString());
         output.set("created", ApiClient.texts(ids));
@@ -190,9 +193,11 @@ final class InitCommand extends CliCommand {
     private List<String> next(Path target, List<Node> all, Written written) {
         List<Node> created = written.created();
         List<String> next = new ArrayList<>();
-        List<Node> withoutStore = written.withoutStore().stream().filter(created::contains).toList();
+        List<Node> withoutStore =
+                written.withoutStore().stream().filter(created::contains).toList();
         if (!withoutStore.isEmpty()) {
-            next.add("# no store on " + ids(withoutStore) + ": repeat this command with --store, or add one to heliograph.yaml");
+            next.add("# no store on " + ids(withoutStore)
+                    + ": repeat this command with --store, or add one to heliograph.yaml");
         }
         if (created.size() == all.size()) {
             all.forEach(node -> next.add(copy(target, node, ".")));

@@ -38,11 +38,18 @@ record LocalNodeAccess(Endpoint own, List<Endpoint> members, Optional<Path> ca, 
             Section members = root.section("raft").section("members");
             Section tls = root.section("raft").section("tls");
             Optional<Path> ca = tls.text("ca")
-                    .filter(name -> tls.text("certificate").equals(root.section("http").section("tls").text("certificate")))
+                    .filter(name -> tls.text("certificate")
+                            .equals(root.section("http").section("tls").text("certificate")))
                     .map(source::resolve);
-            List<Endpoint> all = members.keys().stream().flatMap(id -> endpoint(members, id).stream()).toList();
-            Optional<Path> token = Optional.of(source.resolve(Deployment.READ_TOKEN)).filter(Files::exists);
-            return root.section("node").text("id").flatMap(id -> endpoint(members, id)).map(own -> new LocalNodeAccess(own, all, ca, token));
+            List<Endpoint> all = members.keys().stream()
+                    .flatMap(id -> endpoint(members, id).stream())
+                    .toList();
+            Optional<Path> token =
+                    Optional.of(source.resolve(Deployment.READ_TOKEN)).filter(Files::exists);
+            return root.section("node")
+                    .text("id")
+                    .flatMap(id -> endpoint(members, id))
+                    .map(own -> new LocalNodeAccess(own, all, ca, token));
         } catch (ConfigurationException | IllegalArgumentException | CliException e) {
             return Optional.empty(); // check-config reports it; the command may be meant for another node
         }

@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @param databases how new nodes verify database servers
  * @param stores for the nodes that have none yet
  */
-public record Deployment(String group, List<Node> nodes, String dataDir, DatabaseTrust databases, List<InitialStore> stores) {
+public record Deployment(
+        String group, List<Node> nodes, String dataDir, DatabaseTrust databases, List<InitialStore> stores) {
 
     /** Directory of the files for the command line of an administrator. */
     public static final String CLI = "cli";
@@ -115,9 +116,11 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
      * @param stores each as {@link InitialStore#parse} reads it
      * @throws IllegalArgumentException with one line that names the problem
      */
-    public static Deployment of(String group, List<String> nodes, String dataDir, DatabaseTrust databases, List<String> stores) {
+    public static Deployment of(
+            String group, List<String> nodes, String dataDir, DatabaseTrust databases, List<String> stores) {
         if (dataDir.startsWith("~")) {
-            throw new IllegalArgumentException("--data-dir: '" + dataDir + "' begins with ~; write the full path on the nodes");
+            throw new IllegalArgumentException(
+                    "--data-dir: '" + dataDir + "' begins with ~; write the full path on the nodes");
         }
         Limits.checkName("--group", group);
         if (databases.ca() != null) {
@@ -166,7 +169,8 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
      * @param withoutStore the nodes whose configuration lists no store
      * @param keepingStores the nodes that have other stores than the given ones
      */
-    public record Written(List<Node> created, Map<Node, List<String>> updated, List<Node> withoutStore, List<Node> keepingStores) {}
+    public record Written(
+            List<Node> created, Map<Node, List<String>> updated, List<Node> withoutStore, List<Node> keepingStores) {}
 
     /**
      * Creates the files that are missing in the directory. After a failure, the call can be repeated.
@@ -271,7 +275,10 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
                 names.add(READ_TOKEN);
             }
             String text = Files.readString(files.resolve(CONFIGURATION));
-            List<String> lines = stores.stream().filter(store -> store.belongsTo(node.id())).map(InitialStore::line).toList();
+            List<String> lines = stores.stream()
+                    .filter(store -> store.belongsTo(node.id()))
+                    .map(InitialStore::line)
+                    .toList();
             if (!endsWithoutStores(text)) {
                 if (!lines.stream().map(String::strip).allMatch(text::contains)) {
                     written.keepingStores().add(node);
@@ -279,7 +286,10 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             } else if (lines.isEmpty()) {
                 written.withoutStore().add(node);
             } else {
-                Files.writeString(files.resolve(CONFIGURATION), (text.endsWith("\n") ? "" : "\n") + String.join("", lines), StandardOpenOption.APPEND);
+                Files.writeString(
+                        files.resolve(CONFIGURATION),
+                        (text.endsWith("\n") ? "" : "\n") + String.join("", lines),
+                        StandardOpenOption.APPEND);
                 names.add(CONFIGURATION);
             }
             if (!created.contains(node)) {
@@ -290,7 +300,8 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
     }
 
     private static boolean endsWithoutStores(String configuration) {
-        return configuration.lines()
+        return configuration
+                .lines()
                 .map(line -> line.replaceFirst("#.*", "").stripTrailing())
                 .filter(line -> !line.isEmpty())
                 .reduce("", (earlier, later) -> later)

@@ -34,7 +34,8 @@ public record InitialStore(@Nullable String node, String type, String address) {
     static InitialStore parse(String text) {
         Matcher matcher = FORMAT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("--store should be consul, zookeeper or etcd, optionally with a node and an address, as in dc1=zookeeper:zk1,zk2");
+            throw new IllegalArgumentException(
+                    "--store should be consul, zookeeper or etcd, optionally with a node and an address, as in dc1=zookeeper:zk1,zk2");
         }
         String type = matcher.group(2);
         try {
@@ -53,9 +54,12 @@ public record InitialStore(@Nullable String node, String type, String address) {
             return "url: " + quoted(new ConsulSettings(type, owner, url, null, timeout).url());
         } else if (type.equals("zookeeper")) {
             String servers = Objects.requireNonNullElse(given, "127.0.0.1:2181");
-            return "connect: " + quoted(new ZooKeeperSettings(type, owner, servers, ZooKeeperAccessSettings.OPEN, timeout).connect());
+            return "connect: "
+                    + quoted(new ZooKeeperSettings(type, owner, servers, ZooKeeperAccessSettings.OPEN, timeout)
+                            .connect());
         }
-        List<String> urls = List.of(Objects.requireNonNullElse(given, "http://127.0.0.1:2379").split(",", -1));
+        List<String> urls = List.of(
+                Objects.requireNonNullElse(given, "http://127.0.0.1:2379").split(",", -1));
         EtcdSettings.checkEndpoints(urls);
         return urls.stream().map(url -> quoted(url)).collect(Collectors.joining(", ", "endpoints: [", "]"));
     }

@@ -111,7 +111,7 @@ public final class FakeServer implements AutoCloseable {
             exchange.getResponseHeaders()
                     .add("Set-Cookie", "heliograph-stamp=" + stamp.getAndIncrement() + "; Path=/v1");
         }
-        if (exchange.getRequestURI().getPath().equals("/health/live")) {
+        if (exchange.getRequestURI().getPath().matches("/health/(live|ready)")) {
             if (livenessStatus == 301) {
                 exchange.getResponseHeaders().add("Location", url().replace("http:", "https:") + "/health/live");
             }

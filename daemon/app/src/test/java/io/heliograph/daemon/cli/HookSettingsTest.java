@@ -6,7 +6,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,47 +37,48 @@ class HookSettingsTest {
         server.close();
     }
 
-    /** Health checks have none. */
-    private List<String> tokens() {
-        return server.authorizations.stream().filter(header -> !header.isEmpty()).toList();
-    }
-
     private Run hook() throws Exception {
         return hook("30");
     }
 
     private Run hook(String seconds) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("../../deploy/hooks/heliograph-publish", "orders", "db1:3306");
-        builder.environment().putAll(Map.of("HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", seconds));
+        builder.environment()
+                .putAll(Map.of(
+                        "HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", seconds));
         Process process = builder.start();
         String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Run(process.waitFor(), "", err);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "endpoints: [\"DOWN\", \"URL\"]\ntoken-file: my token\n",
-        "\uFEFFendpoints: [ URL// ] \r\ntoken-file: my token  # the hook's\r\n",
-        "---\n# endpoints: [DOWN]\nendpoints:\n  - DOWN # dc1\n\n  - 'URL/api/'\noutput: json\ntoken-file: \"my token\"\n...\n",
-        "token-file: ~/.config/heliograph/my token\nendpoints:\n- URL",
-        "endpoints: [\n  DOWN,\n  URL,\n]\ntoken-file:\n  my token\n",
-        "endpoints: DOWN, URL\ntoken-file: 'my token'\n",
-        "endpoints: \"DOWN,\n  URL\"\ntoken-file: my token\n",
-        "endpoints: >-\n  DOWN\n  URL\ntoken-file: !!str my token\n",
-        "{\"endpoints\":[\"URL\"],\"token-file\":\"./my token\"}",
-        "{endpoints: [URL], token-file: my token}",
-        "  \"endpoints\" : &all [URL]\n  ca: &file my token\n  token-file: *file\n",
-        "<<: { endpoints: [URL] }\ntoken-file: my token\n"
-    })
-    void when_the_command_accepts_the_settings_then_the_hook_uses_the_same_node_and_token(String yaml) throws Exception {
-        Files.writeString(files.resolve("cli.yaml"), yaml.replace("URL", server.url()).replace("DOWN", DOWN));
+    @ValueSource(
+            strings = {
+                "endpoints: [\"DOWN\", \"URL\"]\ntoken-file: my token\n",
+                "\uFEFFendpoints: [ URL// ] \r\ntoken-file: my token  # the hook's\r\n",
+                "---\n# endpoints: [DOWN]\nendpoints:\n  - DOWN # dc1\n\n  - 'URL/api/'\noutput: json\ntoken-file: \"my token\"\n...\n",
+                "token-file: ~/.config/heliograph/my token\nendpoints:\n- URL",
+                "endpoints: [\n  DOWN,\n  URL,\n]\ntoken-file:\n  my token\n",
+                "endpoints: DOWN, URL\ntoken-file: 'my token'\n",
+                "endpoints: \"DOWN,\n  URL\"\ntoken-file: my token\n",
+                "endpoints: >-\n  DOWN\n  URL\ntoken-file: !!str my token\n",
+                "{\"endpoints\":[\"URL\"],\"token-file\":\"./my token\"}",
+                "{endpoints: [URL], token-file: my token}",
+                "  \"endpoints\" : &all [URL]\n  ca: &file my token\n  token-file: *file\n",
+                "<<: { endpoints: [URL] }\ntoken-file: my token\n"
+            })
+    void when_the_command_accepts_the_settings_then_the_hook_uses_the_same_node_and_token(String yaml)
+            throws Exception {
+        Files.writeString(
+                files.resolve("cli.yaml"), yaml.replace("URL", server.url()).replace("DOWN", DOWN));
         Files.writeString(files.resolve("my token"), "\uFEFF\r\n name.secret \r\n");
 
-        assertThat(Run.with(Map.of("HOME", home.toString()), "snapshot", "take").err()).isEmpty();
+        assertThat(Run.with(Map.of("HOME", home.toString()), "snapshot", "take").err())
+                .isEmpty();
         hook().expectDone();
 
         assertThat(server.requests).last().asString().startsWith("PUT /v1/clusters/orders/master");
-        assertThat(tokens()).containsExactly("Bearer name.secret", "Bearer name.secret");
+        assertThat(server.authorizations).containsExactly("Bearer name.secret", "Bearer name.secret");
     }
 
     @Test
@@ -89,14 +89,15 @@ class HookSettingsTest {
 
         hook().expectDone();
 
-        assertThat(tokens()).containsExactly("Bearer write.secret");
+        assertThat(server.authorizations).containsExactly("Bearer write.secret");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"cli.yaml", "write.token"})
     void when_a_file_is_utf_16_then_the_hook_names_the_cause(String name) throws Exception {
         Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\n");
-        Path file = Files.writeString(files.resolve("write.token"), "write.secret\n").resolveSibling(name);
+        Path file = Files.writeString(files.resolve("write.token"), "write.secret\n")
+                .resolveSibling(name);
         Files.writeString(file, Files.readString(file), StandardCharsets.UTF_16);
 
         Run run = hook();
@@ -108,7 +109,8 @@ class HookSettingsTest {
     @Tag("ci")
     @ParameterizedTest
     @ValueSource(ints = {301, 400})
-    void when_the_server_expects_tls_then_neither_the_command_nor_the_hook_sends_the_token_in_clear(int status) throws Exception {
+    void when_the_server_expects_tls_then_neither_the_command_nor_the_hook_sends_the_token_in_clear(int status)
+            throws Exception {
         server.livenessStatus = status;
         Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\ntoken-file: write.token\n");
         Files.writeString(files.resolve("write.token"), "write.secret\n");
@@ -118,6 +120,6 @@ class HookSettingsTest {
         Run.with(user, "submit", "-e", DOWN + "," + server.url()).expectFailure(3, "use https://");
         assertThat(hook("0").exitCode()).isEqualTo(3);
 
-        assertThat(tokens()).isEmpty();
+        assertThat(server.authorizations).isEmpty();
     }
 }

@@ -360,20 +360,29 @@ class InitCommandTest {
 
     @Test
     void when_stores_are_given_then_each_node_has_its_own() throws Exception {
-        init("--store=consul", "--store=dc1=zookeeper:zk1,zk2:2182/a", "--store=dc2=etcd:https://e1:2379/,https://[fd00::2]:2379", "dc1=10.0.1.5", "dc2=10.0.2.5");
+        init(
+                "--store=consul",
+                "--store=dc1=zookeeper:zk1,zk2:2182/a",
+                "--store=dc2=etcd:https://e1:2379/,https://[fd00::2]:2379",
+                "dc1=10.0.1.5",
+                "dc2=10.0.2.5");
 
-        assertThat(load("dc1").stores()).satisfiesExactly(
-                consul -> assertThat(consul).hasFieldOrPropertyWithValue("url", "http://127.0.0.1:8500"),
-                zookeeper -> assertThat(zookeeper).hasFieldOrPropertyWithValue("connect", "zk1,zk2:2182/a"));
-        assertThat(load("dc2").stores()).satisfiesExactly(
-                consul -> assertThat(consul.type()).isEqualTo("consul"),
-                etcd -> assertThat(etcd).hasFieldOrPropertyWithValue("endpoints", List.of("https://e1:2379/", "https://[fd00::2]:2379")));
-        init("--store=etcd", "--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5").expectFailure(ExitCodes.USAGE, "dc1 would have etcd twice");
+        assertThat(load("dc1").stores())
+                .satisfiesExactly(
+                        consul -> assertThat(consul).hasFieldOrPropertyWithValue("url", "http://127.0.0.1:8500"),
+                        zookeeper -> assertThat(zookeeper).hasFieldOrPropertyWithValue("connect", "zk1,zk2:2182/a"));
+        assertThat(load("dc2").stores())
+                .satisfiesExactly(consul -> assertThat(consul.type()).isEqualTo("consul"), etcd -> assertThat(etcd)
+                        .hasFieldOrPropertyWithValue(
+                                "endpoints", List.of("https://e1:2379/", "https://[fd00::2]:2379")));
+        init("--store=etcd", "--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5")
+                .expectFailure(ExitCodes.USAGE, "dc1 would have etcd twice");
     }
 
     @Test
     void when_it_is_repeated_then_existing_nodes_get_only_the_stores_and_the_token_that_they_lack() throws Exception {
-        assertThat(init("--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5").out()).contains("no store on dc2:");
+        assertThat(init("--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5").out())
+                .contains("no store on dc2:");
         String first = read("dc1/heliograph.yaml");
         Files.delete(directory().resolve("dc1/read.token"));
 
@@ -391,10 +400,13 @@ class InitCommandTest {
     @Test
     void when_the_cli_settings_were_edited_then_a_new_node_changes_only_their_endpoints() throws Exception {
         init("dc1=10.0.1.5");
-        Files.writeString(directory().resolve("cli/cli.yaml"), "\uFEFFendpoints: \r\n# first\r\n  - https://10.0.1.5:3000\r\noutput: json\r\n");
+        Files.writeString(
+                directory().resolve("cli/cli.yaml"),
+                "\uFEFFendpoints: \r\n# first\r\n  - https://10.0.1.5:3000\r\noutput: json\r\n");
 
         init("dc1=10.0.1.5", "dc2=10.0.2.5");
 
-        assertThat(read("cli/cli.yaml").lines()).containsExactly("endpoints: [\"https://10.0.1.5:3000\", \"https://10.0.2.5:3000\"]", "output: json");
+        assertThat(read("cli/cli.yaml").lines())
+                .containsExactly("endpoints: [\"https://10.0.1.5:3000\", \"https://10.0.2.5:3000\"]", "output: json");
     }
 }

@@ -192,7 +192,11 @@ class InitializedNodeTest {
 
     /** As a user without settings, on the machine of the node with this file. */
     private static Run onNode(String file, String... arguments) {
-        return Run.with(Map.of("HELIOGRAPH_CONFIG", directory.resolve("group/dc1").resolve(file).toString()), arguments);
+        return Run.with(
+                Map.of(
+                        "HELIOGRAPH_CONFIG",
+                        directory.resolve("group/dc1").resolve(file).toString()),
+                arguments);
     }
 
     @Test
@@ -229,7 +233,9 @@ class InitializedNodeTest {
     @Test
     void when_the_data_directory_is_another_groups_then_check_config_rejects_the_file() throws Exception {
         Path file = directory.resolve("group/dc1/heliograph.yaml");
-        Path renamed = Files.writeString(file.resolveSibling("renamed.yaml"), Files.readString(file).replaceFirst("(?m)^group: .*", "group: other"));
+        Path renamed = Files.writeString(
+                file.resolveSibling("renamed.yaml"),
+                Files.readString(file).replaceFirst("(?m)^group: .*", "group: other"));
 
         assertThat(Run.of("check-config", "--config=" + file).exitCode()).isZero();
         Run.of("check-config", "--config=" + renamed).expectFailure(2, "node.data-dir", "of group 'test'");

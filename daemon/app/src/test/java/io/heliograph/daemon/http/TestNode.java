@@ -237,7 +237,8 @@ public final class TestNode implements AutoCloseable {
                 "test",
                 new Configuration.Node(id, Path.of("nowhere"), null),
                 new Configuration.Raft("0.0.0.0:1", Duration.ofMillis(750), members, null),
-                new Configuration.Http("127.0.0.1:" + ports.get(id), REQUEST_TIMEOUT, auth, null, gets, Set.of(), false),
+                new Configuration.Http(
+                        "127.0.0.1:" + ports.get(id), REQUEST_TIMEOUT, auth, null, gets, Set.of(), false),
                 new Configuration.Kv("mysql/master", "mysql/replicas", ENTRY_PREFIXES),
                 new Configuration.Snapshot(Duration.ofSeconds(10)),
                 Defaults.LOG,

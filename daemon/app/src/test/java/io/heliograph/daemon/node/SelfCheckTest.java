@@ -47,6 +47,7 @@ class SelfCheckTest {
         for (String name : List.of("node.pem", "node.key", "ca.pem")) {
             Files.copy(Path.of("../core/src/test/resources/tls", name), directory.resolve(name));
         }
+        Files.writeString(directory.resolve("password"), "s3cret");
         Path file = write(more);
         FileReload.FileLoader loader = () -> {
             reads++;
@@ -136,7 +137,7 @@ class SelfCheckTest {
                 RAFT_TLS,
                 "stores: [{ name: c, type: consul, url: 'https://127.0.0.1:1', tls: { ca: ca.pem } }]",
                 "stores: [{ name: z, type: zookeeper, connect: 'localhost:1', tls: { ca: ca.pem } }]",
-                "topology: { mysql: { user: a, password-file: node.key, ca: ca.pem } }"
+                "topology: { mysql: { user: a, password-file: password, ca: ca.pem } }"
             })
     void when_any_certificate_expires_then_it_is_named_two_weeks_before(String use) throws Exception {
         start(use);
@@ -153,12 +154,15 @@ class SelfCheckTest {
     }
 
     @Test
-    void when_tokens_cross_the_network_in_clear_then_the_node_reports_it_until_its_file_permits_that() throws Exception {
+    void when_tokens_cross_the_network_in_clear_then_the_node_reports_it_until_its_file_permits_that()
+            throws Exception {
         Files.writeString(directory.resolve("tokens.yaml"), "tokens: {}\n");
         Path file = write("");
         Map<String, String> environment = new HashMap<>(Map.of("HELIOGRAPH_HTTP_AUTH_TOKENS_FILE", "tokens.yaml"));
         FileReload.FileLoader loader = () -> ConfigurationLoader.load(file, environment);
-        assertThat(new SelfCheck(file, loader, loader.load(), () -> now).unencrypted()).as("on loopback").isEmpty();
+        assertThat(new SelfCheck(file, loader, loader.load(), () -> now).unencrypted())
+                .as("on loopback")
+                .isEmpty();
 
         environment.put("HELIOGRAPH_HTTP_LISTEN", "0.0.0.0:3000");
         check = new SelfCheck(file, loader, loader.load(), () -> now);

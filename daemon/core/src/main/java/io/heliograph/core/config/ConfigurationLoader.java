@@ -267,7 +267,9 @@ public final class ConfigurationLoader {
             // a file with neither must still start: SelfCheck reports it
             checkNone(at, "tls", "certificate and key", "");
         }
-        if (!raftListen.isEmpty() && !http.listen().isEmpty() && overlap(HostPort.parse(raftListen), HostPort.parse(http.listen()))) {
+        if (!raftListen.isEmpty()
+                && !http.listen().isEmpty()
+                && overlap(HostPort.parse(raftListen), HostPort.parse(http.listen()))) {
             at.problem("listen", http.listen() + " has the port of raft.listen; choose another port");
         }
         Set<String> hosts = new HashSet<>(http.hosts());
@@ -277,12 +279,20 @@ public final class ConfigurationLoader {
         Stream.concat(Stream.of(http.listen()), members.values().stream().map(Member::raft))
                 .filter(address -> !address.isEmpty())
                 .forEach(address -> hosts.add(HostPort.parse(address).host()));
-        return new Http(http.listen(), http.requestTimeout(), http.auth(), http.tls(), http.stateChangingGets(), hosts, at.isValue("tls"));
+        return new Http(
+                http.listen(),
+                http.requestTimeout(),
+                http.auth(),
+                http.tls(),
+                http.stateChangingGets(),
+                hosts,
+                at.isValue("tls"));
     }
 
     private static boolean overlap(HostPort one, HostPort other) {
         return one.equals(other)
-                || (one.port() == other.port() && Stream.of(one.host(), other.host()).anyMatch(Set.of("0.0.0.0", "::")::contains));
+                || (one.port() == other.port()
+                        && Stream.of(one.host(), other.host()).anyMatch(Set.of("0.0.0.0", "::")::contains));
     }
 
     /** An empty prefix stands for all keys. */

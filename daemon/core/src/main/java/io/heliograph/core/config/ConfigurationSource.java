@@ -121,7 +121,9 @@ public final class ConfigurationSource {
             throw fatal(0, "nests more than " + MAX_DEPTH + " levels when its anchors are expanded");
         }
         List<Node> children = node instanceof MappingNode mapping
-                ? mapping.getValue().stream().flatMap(tuple -> Stream.of(tuple.getKeyNode(), tuple.getValueNode())).toList()
+                ? mapping.getValue().stream()
+                        .flatMap(tuple -> Stream.of(tuple.getKeyNode(), tuple.getValueNode()))
+                        .toList()
                 : node instanceof SequenceNode sequence ? sequence.getValue() : List.of();
         long size = 0;
         for (Node child : children) {

@@ -16,7 +16,8 @@ public final class FileNames {
     public static Path resolve(Path directory, String name) {
         Path path = directory.resolve(name);
         if (name.startsWith("~") && Files.notExists(path)) {
-            throw new IllegalArgumentException("'" + name + "' begins with ~, which only a shell expands; write the full path");
+            throw new IllegalArgumentException(
+                    "'" + name + "' begins with ~, which only a shell expands; write the full path");
         }
         return path;
     }

@@ -90,7 +90,8 @@ class ConfigurationLoaderTest {
                         null,
                         null,
                         false,
-                        Set.of("127.0.1.5", "10.0.1.5", "10.0.2.5", "masters.example.org", "dc1.lan"), false));
+                        Set.of("127.0.1.5", "10.0.1.5", "10.0.2.5", "masters.example.org", "dc1.lan"),
+                        false));
         assertThat(read.kv()).isEqualTo(new Kv("my/masters", "mysql/replicas", List.of()));
         assertThat(read.snapshot()).isEqualTo(new Snapshot(Duration.ofMinutes(2)));
         assertThat(read.log())
@@ -150,7 +151,8 @@ class ConfigurationLoaderTest {
                                 Duration.ofMillis(750),
                                 Map.of("dc1", new Member("127.0.0.1:10008", "http://127.0.0.1:3000")),
                                 null),
-                        new Http("127.0.0.1:3000", Duration.ofSeconds(5), null, null, false, Set.of("127.0.0.1"), false),
+                        new Http(
+                                "127.0.0.1:3000", Duration.ofSeconds(5), null, null, false, Set.of("127.0.0.1"), false),
                         new Kv("mysql/master", "mysql/replicas", List.of()),
                         new Snapshot(Duration.ofSeconds(10)),
                         new Log(LogLevel.INFO, Map.of(), LogFormat.TEXT),

@@ -13,7 +13,8 @@ import net.jqwik.api.constraints.IntRange;
 
 class DurationsTest {
 
-    private static final Map<String, Long> MILLIS = Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
+    private static final Map<String, Long> MILLIS =
+            Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
 
     @Provide
     Arbitrary<String> units() {
@@ -42,6 +43,8 @@ class DurationsTest {
             @ForAll @IntRange(max = 12) int position) {
         StringBuilder text = new StringBuilder(number + unit);
 
-        assertThat(Durations.parse(text.insert(position % (text.length() + 1), typo).toString())).isEmpty();
+        assertThat(Durations.parse(
+                        text.insert(position % (text.length() + 1), typo).toString()))
+                .isEmpty();
     }
 }

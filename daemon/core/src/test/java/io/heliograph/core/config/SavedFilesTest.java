@@ -48,13 +48,15 @@ class SavedFilesTest {
 
     @Test
     void when_blocks_are_merged_then_own_keys_win_and_then_the_first_block() throws Exception {
-        String merged = """
+        String merged =
+                """
                 stores:
                 - &a { name: a, type: consul, url: "http://a", timeout: 1s }
                 - &b { name: b, <<: *a, url: "http://b", drift: alert }
                 - { <<: [{ timeout: 2s }, *b], name: c }
                 """;
-        String clean = """
+        String clean =
+                """
                 stores:
                 - { name: a, type: consul, url: "http://a", timeout: 1s }
                 - { name: b, type: consul, url: "http://b", timeout: 1s, drift: alert }
@@ -62,14 +64,20 @@ class SavedFilesTest {
                 """;
 
         assertThat(file().load(MINIMAL + merged)).isEqualTo(file().load(MINIMAL + clean));
-        assertThat(file().problems(MINIMAL + "kv: { <<: text }")).containsExactly("h.yaml:8: kv: should be a block of keys");
+        assertThat(file().problems(MINIMAL + "kv: { <<: text }"))
+                .containsExactly("h.yaml:8: kv: should be a block of keys");
     }
 
     @Test
     void when_hundreds_of_blocks_share_an_anchor_then_all_are_read() throws Exception {
-        String others = IntStream.range(1, 300).mapToObj(i -> "    c" + i + ": *id001\n").collect(Collectors.joining());
+        String others = IntStream.range(1, 300)
+                .mapToObj(i -> "    c" + i + ": *id001\n")
+                .collect(Collectors.joining());
 
-        assertThat(file().load(MINIMAL + "topology:\n  clusters:\n    c0: &id001 {}\n" + others).topology().clusters()).hasSize(300);
+        assertThat(file().load(MINIMAL + "topology:\n  clusters:\n    c0: &id001 {}\n" + others)
+                        .topology()
+                        .clusters())
+                .hasSize(300);
     }
 
     @Test
@@ -94,17 +102,19 @@ class SavedFilesTest {
         Files.writeString(directory.resolve("secret"), "\uFEFFtwo w\u00f6rds\r\n");
         String store = "stores: [{ name: a, type: jdbc, url: 'jdbc:mariadb://a/b', password-file: secret }]";
 
-        assertThat(((JdbcStore) file().load(MINIMAL + store).stores().get(0)).password()).isEqualTo("two w\u00f6rds");
+        assertThat(((JdbcStore) file().load(MINIMAL + store).stores().get(0)).password())
+                .isEqualTo("two w\u00f6rds");
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "topology: { mysql: { user: a, password-file: secret } }",
-        "topology: { admin: { user: a, password-file: secret } }",
-        "topology: { replication: { user: a, password-file: secret } }",
-        "topology: { clusters: { c: { admin: { user: a, password-file: secret } } } }",
-        "notifications: { url: 'https://a', secret-file: secret }"
-    })
+    @ValueSource(
+            strings = {
+                "topology: { mysql: { user: a, password-file: secret } }",
+                "topology: { admin: { user: a, password-file: secret } }",
+                "topology: { replication: { user: a, password-file: secret } }",
+                "topology: { clusters: { c: { admin: { user: a, password-file: secret } } } }",
+                "notifications: { url: 'https://a', secret-file: secret }"
+            })
     void when_the_start_would_reject_a_secret_then_the_check_does(String block) throws Exception {
         Files.writeString(directory.resolve("secret"), "\r\n");
 
@@ -131,7 +141,8 @@ class SavedFilesTest {
     void when_a_program_can_start_then_it_is_accepted(String content) throws Exception {
         program(content);
 
-        assertThat(file().load(MINIMAL + "hooks: { fence: program }").hooks().fence()).hasFileName("program");
+        assertThat(file().load(MINIMAL + "hooks: { fence: program }").hooks().fence())
+                .hasFileName("program");
     }
 
     @ParameterizedTest
@@ -139,7 +150,11 @@ class SavedFilesTest {
         "'data-dir: data', 'data-dir: h.yaml/data', node.data-dir: h.yaml is not a directory",
         "'  listen: 127.0.0.1:10008', '  listen: 127.0.0.1:3000', http.listen: 127.0.0.1:3000 has the port of raft.listen"
     })
-    void when_the_node_could_not_open_its_directory_or_ports_then_the_check_says_so(String good, String bad, String problem) {
-        assertThat(file().problems(MINIMAL.replace(good, bad))).singleElement().asString().contains(problem);
+    void when_the_node_could_not_open_its_directory_or_ports_then_the_check_says_so(
+            String good, String bad, String problem) {
+        assertThat(file().problems(MINIMAL.replace(good, bad)))
+                .singleElement()
+                .asString()
+                .contains(problem);
     }
 }

@@ -107,10 +107,15 @@ class GtidSetTest {
                         Arbitraries.integers().between(0, 8))
                 .as((origin, first, more) -> new Listed(
                         origin + ":" + first + (more == 0 ? "" : "-" + (first + more)),
-                        IntStream.rangeClosed(first, first + more).mapToObj(number -> origin + ":" + number).collect(Collectors.toSet())));
-        return intervals.list().ofMaxSize(6).map(all -> new Listed(
-                all.stream().map(Listed::text).collect(Collectors.joining(",\n")),
-                all.stream().flatMap(each -> each.gtids().stream()).collect(Collectors.toSet())));
+                        IntStream.rangeClosed(first, first + more)
+                                .mapToObj(number -> origin + ":" + number)
+                                .collect(Collectors.toSet())));
+        return intervals
+                .list()
+                .ofMaxSize(6)
+                .map(all -> new Listed(
+                        all.stream().map(Listed::text).collect(Collectors.joining(",\n")),
+                        all.stream().flatMap(each -> each.gtids().stream()).collect(Collectors.toSet())));
     }
 
     private static List<String> gtids(GtidSet set) {
@@ -118,14 +123,16 @@ class GtidSetTest {
     }
 
     @Property(seed = "1", tries = 500)
-    void when_sets_are_parsed_then_they_behave_as_plain_sets_of_transactions(@ForAll("listed") Listed one, @ForAll("listed") Listed other) {
+    void when_sets_are_parsed_then_they_behave_as_plain_sets_of_transactions(
+            @ForAll("listed") Listed one, @ForAll("listed") Listed other) {
         GtidSet first = GtidSet.parse(one.text());
         GtidSet second = GtidSet.parse(other.text());
 
         assertThat(gtids(first)).containsExactlyInAnyOrderElementsOf(one.gtids());
         assertThat(gtids(GtidSet.parse(first.union(second).toString())))
                 .containsExactlyInAnyOrderElementsOf(Sets.union(one.gtids(), other.gtids()));
-        assertThat(gtids(first.subtract(second))).containsExactlyInAnyOrderElementsOf(Sets.difference(one.gtids(), other.gtids()));
+        assertThat(gtids(first.subtract(second)))
+                .containsExactlyInAnyOrderElementsOf(Sets.difference(one.gtids(), other.gtids()));
         assertThat(first.contains(second)).isEqualTo(one.gtids().containsAll(other.gtids()));
     }
 
@@ -133,11 +140,14 @@ class GtidSetTest {
     void when_a_mariadb_position_is_parsed_then_it_has_all_lower_numbers_of_each_domain(
             @ForAll @Size(min = 1, max = 5) List<@LongRange(min = 1, max = 1L << 60) Long> numbers,
             @ForAll @LongRange(min = 1, max = (1L << 32) - 1) long server) {
-        List<String> position = IntStream.range(0, numbers.size()).mapToObj(domain -> domain + "-" + server + "-" + numbers.get(domain)).toList();
+        List<String> position = IntStream.range(0, numbers.size())
+                .mapToObj(domain -> domain + "-" + server + "-" + numbers.get(domain))
+                .toList();
 
         GtidSet set = GtidSet.ofMariaDb(String.join(", ", position));
 
-        assertThat(set.size()).isEqualTo(numbers.stream().mapToLong(Long::longValue).sum());
+        assertThat(set.size())
+                .isEqualTo(numbers.stream().mapToLong(Long::longValue).sum());
         assertThat(set.singleGtids(Flavor.of("10.11.18-MariaDB"), 5)).isEqualTo(position);
     }
 }

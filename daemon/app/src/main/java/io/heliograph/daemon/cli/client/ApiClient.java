@@ -271,7 +271,8 @@ public final class ApiClient {
             return insufficient;
         }
         // on a busy machine, the first connection can take longer than the liveness timeout
-        Endpoint slow = failure != null && failure.failure.response() == null && hasChoice ? firstAlive(candidates) : null;
+        Endpoint slow =
+                failure != null && failure.failure.response() == null && hasChoice ? firstAlive(candidates) : null;
         if (slow != null) {
             try {
                 if (request.isWrite() && stamp == null) {
@@ -319,7 +320,8 @@ public final class ApiClient {
             return failure;
         }
         String others = candidates.size() > 1 ? "; tried all of " + candidates : "";
-        String question = last.contact == Contact.NONE ? "; is the server running? Set its address with " + addressOption : "";
+        String question =
+                last.contact == Contact.NONE ? "; is the server running? Set its address with " + addressOption : "";
         return new CliException(ExitCodes.NOT_REACHABLE, failure.message() + others + question + hint);
     }
 
@@ -364,7 +366,9 @@ public final class ApiClient {
         if (isProxyError(raw)) {
             throw new TryNextNodeException(describeProxyError(endpoint, raw), Contact.CONNECTION);
         } else if (expectsTls(endpoint, raw)) {
-            throw new TryNextNodeException(endpoint + " responded with " + raw.status() + ", so it got no token; use https://", Contact.CONNECTION);
+            throw new TryNextNodeException(
+                    endpoint + " responded with " + raw.status() + ", so it got no token; use https://",
+                    Contact.CONNECTION);
         } else if (wantsStamp && prefersCurrentNode && raw.status() == 503) {
             JsonNode problem = json(endpoint, raw);
             throw new TryNextNodeException(
@@ -391,7 +395,8 @@ public final class ApiClient {
     }
 
     private static TryNextNodeException unreachable(Endpoint endpoint, HttpTransport.NotSentException e) {
-        return new TryNextNodeException(endpoint + " cannot be reached: " + e.getMessage(), e.hasAnswered ? Contact.CONNECTION : Contact.NONE);
+        return new TryNextNodeException(
+                endpoint + " cannot be reached: " + e.getMessage(), e.hasAnswered ? Contact.CONNECTION : Contact.NONE);
     }
 
     private RawResponse send(Endpoint endpoint, Request request, @Nullable Stamp stamp) throws TryNextNodeException {
@@ -521,7 +526,9 @@ public final class ApiClient {
 
         /** The failure to report: the last response of a node, or else the first of those that got furthest. */
         TryNextNodeException orMoreTelling(@Nullable TryNextNodeException earlier) {
-            return earlier == null || contact == Contact.RESPONSE || contact.compareTo(earlier.contact) > 0 ? this : earlier;
+            return earlier == null || contact == Contact.RESPONSE || contact.compareTo(earlier.contact) > 0
+                    ? this
+                    : earlier;
         }
     }
 }

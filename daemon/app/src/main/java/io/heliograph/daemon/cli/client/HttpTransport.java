@@ -231,7 +231,9 @@ final class HttpTransport {
         }
         boolean mayNeedCertificate =
                 url.isHttps() && credentials.files().certificate().isEmpty();
-        String hint = mayNeedCertificate ? " (it may require a certificate: --certificate and --key)" : url.isHttps() || progress.hasResponse ? "" : " (it may require https://)";
+        String hint = mayNeedCertificate
+                ? " (it may require a certificate: --certificate and --key)"
+                : url.isHttps() || progress.hasResponse ? "" : " (it may require https://)";
         return new IOException(
                 SafeText.line(Objects.requireNonNullElse(e.getMessage(), "incomplete response")) + hint, e);
     }

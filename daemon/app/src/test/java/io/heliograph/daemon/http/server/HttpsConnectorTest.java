@@ -64,7 +64,8 @@ class HttpsConnectorTest {
                         null,
                         new HttpTls(CERTIFICATE, KEY, CA),
                         false,
-                        Set.of(), false),
+                        Set.of(),
+                        false),
                 Authenticator.requiring(() -> KNOWN, InstantSource.system()));
         server.serve(new Router()
                 .add("GET", "/x", request -> ApiResponse.text(200, described(request.caller())))
@@ -174,7 +175,8 @@ class HttpsConnectorTest {
                                         null,
                                         new HttpTls(KEY, KEY, null),
                                         false,
-                                        Set.of(), false),
+                                        Set.of(),
+                                        false),
                                 Authenticator.open())
                         .close())
                 .withMessageStartingWith("http.tls: ");

@@ -70,7 +70,9 @@ public sealed interface Command {
         FORGET_STORES(ForgetStores.class),
         SET_REPLICAS(SetReplicas.class),
         BATCH(Batch.class),
-        STAMPED(Stamped.class);
+        STAMPED(Stamped.class),
+        CONFIRM_TOKEN(ConfirmToken.class),
+        VERIFY_MASTER(VerifyMaster.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -398,6 +400,25 @@ public sealed interface Command {
     }
 
     /**
+     * Ends the suspension of a token after a restore. A revoked token stays revoked.
+     *
+     * @param fileHashes hashes of the tokens with this name in the tokens files of the nodes
+     */
+    record ConfirmToken(String name, List<String> fileHashes) implements Command {
+        public ConfirmToken {
+            fileHashes = List.copyOf(fileHashes);
+        }
+    }
+
+    /**
+     * Records that a probe has found the restored master of a cluster writable, so that its keys are delivered. They
+     * keep their revision, and therefore overwrite no newer master in a store.
+     *
+     * @param revision revision of the cluster that the probe is about; with another one, nothing changes
+     */
+    record VerifyMaster(String alias, long revision) implements Command {}
+
+    /**
      * Records that all receivers have accepted the notifications about changes of master.
      *
      * @param revision revision of the newest one
@@ -577,7 +598,7 @@ public sealed interface Command {
 
         /**
          * The one cluster that a command changes; empty for a command that needs an entry of its own. A node of format
-         * level 1 stops at a batch with any other command, so further ones can join only as {@link Stamped} commands.
+         * level 1 stops at a batch with any other command, so further ones must need a higher level themselves.
          */
         public static Optional<String> aliasOf(Command command) {
             return Optional.ofNullable(
@@ -587,6 +608,7 @@ public sealed interface Command {
                         case CONFIGURE_CLUSTER -> ((ConfigureCluster) command).alias();
                         case SET_REPLICAS -> ((SetReplicas) command).alias();
                         case SET_KNOWN -> ((SetKnown) command).alias();
+                        case VERIFY_MASTER -> ((VerifyMaster) command).alias();
                         case SET_DETECTED_MASTER -> ((SetDetectedMaster) command)
                                 .command()
                                 .alias();

@@ -23,19 +23,26 @@ public final class FormatLevel {
     /** The highest level that has been released. Nothing may be added to it. Raise it when you release a higher one. */
     public static final int RELEASED = FIRST;
 
+    /** The level of a restored group, which can suspend tokens and hold masters back. */
+    public static final int RESTORED = 2;
+
     /** What this version can read. */
     public static final Support SUPPORTED = new Support(
             2,
-            Map.of(
-                    "heliograph.log.Command.stamped", Command.Stamped.LEVEL,
-                    "heliograph.log.Refused.superseded", Command.Stamped.LEVEL,
-                    "heliograph.log.GroupState.latest_writes", Command.Stamped.LEVEL,
-                    "heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL,
-                    "heliograph.log.PromoteMaster.outcome", LossOutcome.LEVEL,
-                    "heliograph.log.MasterChange.outcome_at_promotion", LossOutcome.LEVEL,
-                    "heliograph.log.MeasuredLoss.unconfirmed", LossOutcome.LEVEL,
-                    "heliograph.log.Step.max_lost_seconds", LossOutcome.LEVEL,
-                    "heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL));
+            Map.ofEntries(
+                    Map.entry("heliograph.log.Command.stamped", Command.Stamped.LEVEL),
+                    Map.entry("heliograph.log.Refused.superseded", Command.Stamped.LEVEL),
+                    Map.entry("heliograph.log.GroupState.latest_writes", Command.Stamped.LEVEL),
+                    Map.entry("heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL),
+                    Map.entry("heliograph.log.PromoteMaster.outcome", LossOutcome.LEVEL),
+                    Map.entry("heliograph.log.MasterChange.outcome_at_promotion", LossOutcome.LEVEL),
+                    Map.entry("heliograph.log.MeasuredLoss.unconfirmed", LossOutcome.LEVEL),
+                    Map.entry("heliograph.log.Step.max_lost_seconds", LossOutcome.LEVEL),
+                    Map.entry("heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL),
+                    Map.entry("heliograph.log.Command.confirm_token", RESTORED),
+                    Map.entry("heliograph.log.Command.verify_master", RESTORED),
+                    Map.entry("heliograph.log.AccessTokens.suspension", RESTORED),
+                    Map.entry("heliograph.log.GroupState.unverified_aliases", RESTORED)));
 
     private FormatLevel() {}
 

@@ -192,6 +192,9 @@ final class ClusterCommands {
             // the keys of the old alias stay as they are from now on
             Publisher.publish(now, cluster.withRevision(revision), command.decidedAt(), heads);
         }
+        if (now.clusters().isUnverified(command.from())) {
+            now.clusters().markUnverified(command.to());
+        }
         now.clusters().remove(command.from());
         pruneReplicaList(now, index, cluster);
         Tenure takeover = Publisher.tenureOfNewAlias(

@@ -2,6 +2,7 @@ package io.heliograph.fsm;
 
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
@@ -46,6 +47,11 @@ public final class ClusterRegistry {
     private final Map<HostPort, NavigableSet<String>> aliasesByServer = new ConcurrentHashMap<>();
 
     private final NavigableSet<String> waiting = new ConcurrentSkipListSet<>();
+
+    private final NavigableSet<String> unverified = new ConcurrentSkipListSet<>();
+
+    /** See {@link #takeVerified}. Guarded by the lock of the state machine. */
+    private final List<RegisteredCluster> verified = new ArrayList<>();
 
     /** The registered and declared aliases; those that differ only by case are neighbours. */
     private final NavigableSet<String> spellings =
@@ -197,6 +203,36 @@ public final class ClusterRegistry {
         return !byAlias.containsKey(alias) && waiting.add(alias);
     }
 
+    /**
+     * Whether a monitored cluster has its master from before a restore, and no probe has found that master writable
+     * since. Its keys then stay as they are in every store. Publishing a master ends that, too.
+     */
+    public boolean isUnverified(String alias) {
+        return unverified.contains(alias);
+    }
+
+    /** Sorted. */
+    List<String> unverified() {
+        return List.copyOf(unverified);
+    }
+
+    void markUnverified(String alias) {
+        unverified.add(alias);
+    }
+
+    void markVerified(String alias) {
+        if (unverified.remove(alias)) {
+            get(alias).ifPresent(verified::add);
+        }
+    }
+
+    /** Returns the clusters that have ceased to be {@link #isUnverified unverified} since the last call. */
+    List<RegisteredCluster> takeVerified() {
+        List<RegisteredCluster> taken = List.copyOf(verified);
+        verified.clear();
+        return taken;
+    }
+
     /** Returns a hash over all clusters. */
     long hash() {
         return hash;
@@ -231,6 +267,9 @@ public final class ClusterRegistry {
         waiting.remove(cluster.alias());
         putIf(cluster.monitoring().isPresent(), monitored, cluster);
         putIf(cluster.needsReconciling(), toReconcile, cluster);
+        if (cluster.monitoring().isEmpty()) {
+            markVerified(cluster.alias());
+        }
     }
 
     private static void putIf(
@@ -243,6 +282,7 @@ public final class ClusterRegistry {
     }
 
     void remove(String alias) {
+        markVerified(alias);
         lookup.remove(alias);
         spellings.remove(alias);
         updateIndexes(alias, byAlias.remove(alias), null);

@@ -63,6 +63,18 @@ public final class DesiredState {
         return clusters.ofHead(head).isPresent();
     }
 
+    /**
+     * Whether the write set must not be delivered, because it is the master or the replica list of an
+     * {@link ClusterRegistry#isUnverified unverified} cluster. A failover can still empty the keys, which is its fence.
+     */
+    public boolean isUnverified(String head) {
+        return clusters.isUnverified(aliasIn(head))
+                && clusters.ofHead(head)
+                        .map(cluster -> !(cluster.isDemoting()
+                                && get(head).filter(WriteSet::isBlank).isPresent()))
+                        .orElseGet(() -> isReplicaList(head));
+    }
+
     /** Whether the write set with this head sets or deletes a cluster's replica list. */
     public boolean isReplicaList(String head) {
         return replicaLists.contains(head);

@@ -2,9 +2,11 @@ package io.heliograph.fsm;
 
 import static io.heliograph.fsm.Results.withoutKeys;
 
+import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.UndecodableCommandException;
 import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.command.failover.Monitoring;
@@ -64,11 +66,12 @@ final class GroupCommands {
     }
 
     /** See {@link StateMachine#snapshotOfNextEpoch}. */
-    static ReplicatedState nextEpoch(ReplicatedState old, long group, long storesEpoch) {
+    static ReplicatedState nextEpoch(ReplicatedState old, long group, long storesEpoch, AccessToken admin) {
         ReplicatedState next = new ReplicatedState(Math.max(old.epoch(), storesEpoch) + 1, old.lastIndex());
         next.markRestored();
         next.setGroup(group);
-        next.raiseLevel(old.level());
+        // its only member is this node
+        next.raiseLevel(Math.max(old.level(), FormatLevel.RESTORED));
         next.desired().replicaLists.addAll(old.desired().replicaLists);
         old.desired().all().forEach(next.desired()::put);
         next.desired().snapshotEpoch = old.desired().keepsNewerMasters() ? old.desired().snapshotEpoch : old.epoch();
@@ -84,10 +87,13 @@ final class GroupCommands {
                     .orElse(null);
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());
+            if (unverified != null) {
+                next.clusters().markUnverified(each.alias());
+            }
         }
         old.clusters().waiting().forEach(next.clusters()::declare);
         old.history().all().forEach(next.history()::add);
-        next.setTokens(old.tokens());
+        next.setTokens(TokenCommands.restored(old.tokens(), admin));
         next.setStores(old.stores());
         next.setNotified(old.notified());
 

@@ -5,6 +5,7 @@ import static io.heliograph.fsm.Results.rejectDuringSwitchover;
 import static io.heliograph.fsm.Results.unchanged;
 import static io.heliograph.fsm.Results.withoutKeys;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.SetDetectedMaster;
@@ -71,6 +72,7 @@ final class MasterCommands {
                 now.clusters()
                         .put(cluster.withGeneration(Math.max(generation, cluster.generation()))
                                 .withRejectedPublish(null));
+                now.clusters().markVerified(cluster.alias());
                 return unchanged(now, cluster);
             }
         }
@@ -149,6 +151,17 @@ final class MasterCommands {
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
         now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutLastReplicas()));
         return published;
+    }
+
+    static CommandResult verifyMaster(ReplicatedState now, Command.VerifyMaster command) {
+        boolean isVerified = now.clusters().isUnverified(command.alias())
+                && ClusterCommands.stillCurrent(now, command.alias(), command.revision())
+                        .filter(cluster -> !cluster.isWithdrawn())
+                        .isPresent();
+        if (isVerified) {
+            now.clusters().markVerified(command.alias());
+        }
+        return withoutKeys(isVerified);
     }
 
     CommandResult withdrawMaster(ReplicatedState now, long index, WithdrawMaster command) {

@@ -1,6 +1,7 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.FailoverRestrictions;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.ServerState.Displacement;
@@ -45,6 +46,15 @@ final class Publisher {
         }
         masterChanges.forEach(listener::masterChanged);
         forgetNewMasters();
+    }
+
+    /** Announces the keys that delivery has held back until this log entry. */
+    void announceVerified(ReplicatedState now) {
+        for (RegisteredCluster cluster : now.clusters().takeVerified()) {
+            List<String> heads = new ArrayList<>(List.of(cluster.head()));
+            now.desired().replicaList(cluster.alias()).ifPresent(list -> heads.add(list.key()));
+            listener.changed(heads);
+        }
     }
 
     void forgetNewMasters() {
@@ -115,6 +125,10 @@ final class Publisher {
                 next = withDisplacement(known.orElseThrow(), next);
             }
         }
+        if (inherited != null && isChange && next.monitoring().isPresent() && now.level() >= FormatLevel.RESTORED) {
+            // a store's master can be out of date, too
+            now.clusters().markUnverified(next.alias());
+        }
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
         now.desired().inherited.compute(next.head(), (head, before) -> inherited);
@@ -138,6 +152,7 @@ final class Publisher {
         // an inherited revision can be older than the list's. The leader of a restored group publishes each list again
         if (inherited == null) {
             publishedHeads.addAll(ReplicaCommands.prune(now, revision, command.alias()));
+            now.clusters().markVerified(command.alias());
         }
         if (isChange) {
             masterChanges.add(revision.index());

@@ -46,7 +46,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             List<KnownStore> stores,
             List<String> replicaLists,
             List<LatestWrites.LatestWrite> latestWrites,
-            long droppedStamp) {
+            long droppedStamp,
+            List<String> unverifiedAliases) {
         static GroupState of(
                 String name,
                 ReplicatedState state,
@@ -71,7 +72,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.stores().all(),
                     List.copyOf(state.desired().replicaLists),
                     latestWrites,
-                    state.latestWrites().droppedStamp());
+                    state.latestWrites().droppedStamp(),
+                    state.clusters().unverified());
         }
     }
 
@@ -111,6 +113,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         writeSets.forEach(set -> state.desired().put(set.toWriteSet()));
         clusters.forEach(state.clusters()::put);
         group.waitingAliases.forEach(state.clusters()::declare);
+        group.unverifiedAliases.forEach(state.clusters()::markUnverified);
         group.history.forEach(state.history()::add);
         state.history().flush();
         state.setTokens(group.tokens);

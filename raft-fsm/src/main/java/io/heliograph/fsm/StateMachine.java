@@ -2,6 +2,7 @@ package io.heliograph.fsm;
 
 import static io.heliograph.fsm.Results.withoutKeys;
 
+import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
@@ -158,6 +159,7 @@ public final class StateMachine {
         now.applied(index);
         digest = null;
         publisher.announceNewMasters();
+        publisher.announceVerified(now);
         if (isConfigured) {
             listener.configurationChanged(index);
         }
@@ -215,6 +217,8 @@ public final class StateMachine {
             case SET_ALIAS -> clusters.setAlias(now, index, (SetAlias) command);
             case CREATE_TOKEN -> TokenCommands.createToken(now, ((CreateToken) command).token());
             case REVOKE_TOKEN -> TokenCommands.revokeToken(now, (RevokeToken) command);
+            case CONFIRM_TOKEN -> TokenCommands.confirmToken(now, (Command.ConfirmToken) command);
+            case VERIFY_MASTER -> MasterCommands.verifyMaster(now, (Command.VerifyMaster) command);
             case RECORD_NOTIFIED -> {
                 now.setNotified(Math.max(now.notified(), ((RecordNotified) command).revision()));
                 yield withoutKeys(true);
@@ -257,15 +261,18 @@ public final class StateMachine {
      * {@link DesiredState#inherited(String)}.
      *
      * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no
-     * {@link RoleState}, and starts with automatic failover paused.
+     * {@link RoleState}, and starts with automatic failover paused. It delivers no
+     * {@link ClusterRegistry#isUnverified unverified} master. Tokens may have been revoked since, so all are suspended.
      *
      * @param group random number of the new group; not 0
      * @param storesEpoch the new epoch is also higher than this one
-     * @param amendments {@link KeepMaster} or {@link RaiseEpoch}, applied to the new state
+     * @param admin the only token that is not suspended; its creation is the time of the restore
+     * @param amendments {@link KeepMaster}, {@link RaiseEpoch} or {@link Command.ConfirmToken}, for the new state
      */
-    public synchronized byte[] snapshotOfNextEpoch(long group, long storesEpoch, List<? extends Command> amendments) {
+    public synchronized byte[] snapshotOfNextEpoch(
+            long group, long storesEpoch, AccessToken admin, List<? extends Command> amendments) {
         ReplicatedState old = state;
-        ReplicatedState next = GroupCommands.nextEpoch(old, group, storesEpoch);
+        ReplicatedState next = GroupCommands.nextEpoch(old, group, storesEpoch, admin);
         amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
         next.history().flush();
         publisher.forgetNewMasters();

@@ -3,13 +3,15 @@ package io.heliograph.fsm;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.RevokeToken;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Applies the commands that create and revoke access tokens. */
+/** Applies the commands that create, confirm and revoke access tokens. */
 final class TokenCommands {
 
     private TokenCommands() {}
@@ -23,7 +25,7 @@ final class TokenCommands {
                     && known.role().equals(token.role())
                     && known.clusters().equals(token.clusters())
                     && (known.expiresAt() == 0) == (token.expiresAt() == 0);
-            return isSame ? withoutKeys(false) : new Refused.TokenExists(token.name());
+            return isSame ? confirm(now, token.name(), List.of()) : new Refused.TokenExists(token.name());
         }
         if (next.size() >= AccessTokens.MAX) {
             next.values().removeIf(each -> each.isExpired(token.createdAt()));
@@ -32,7 +34,7 @@ final class TokenCommands {
             return new Refused.TooManyTokens(AccessTokens.MAX);
         }
         next.put(token.name(), token);
-        now.setTokens(new AccessTokens(next, now.tokens().revoked()));
+        now.setTokens(now.tokens().with(next, now.tokens().revoked()).confirming(token.name(), List.of()));
         return withoutKeys(true);
     }
 
@@ -52,7 +54,27 @@ final class TokenCommands {
             revoked.add(known.hash());
         }
         boolean hasNewRevocation = revoked.addAll(command.fileHashes());
-        now.setTokens(new AccessTokens(next, revoked));
+        now.setTokens(now.tokens().with(next, revoked).confirming(command.name(), List.of()));
         return withoutKeys(known != null || hasNewRevocation);
+    }
+
+    static CommandResult confirmToken(ReplicatedState now, Command.ConfirmToken command) {
+        return now.tokens().byName().containsKey(command.name())
+                        || !command.fileHashes().isEmpty()
+                ? confirm(now, command.name(), command.fileHashes())
+                : new Refused.UnknownToken(command.name());
+    }
+
+    private static CommandResult confirm(ReplicatedState now, String name, List<String> fileHashes) {
+        AccessTokens before = now.tokens();
+        now.setTokens(before.confirming(name, fileHashes));
+        return withoutKeys(!now.tokens().equals(before));
+    }
+
+    /** Suspends all tokens, and adds the administrator who can confirm them, even beyond {@link AccessTokens#MAX}. */
+    static AccessTokens restored(AccessTokens old, AccessToken admin) {
+        Map<String, AccessToken> next = new HashMap<>(old.byName());
+        next.put(admin.name(), admin);
+        return old.with(next, old.revoked()).suspendedAt(admin.createdAt()).confirming(admin.name(), List.of());
     }
 }

@@ -218,6 +218,8 @@ final class Commands {
                 1_700_000_000_000_000L, List.of("cluster\norders\n"), -7, new RemoveCluster("orders")));
         examples.add(new Command.SetReplicas(
                 "orders", 1_099_511_627_778L, "mysql/replicas", List.of(IPV4.address(), IPV6.address())));
+        examples.add(new Command.ConfirmToken("alice", List.of("sha256$c2FsdA$aGFzaA")));
+        examples.add(new Command.VerifyMaster("orders", 1_099_511_627_778L));
         return examples;
     }
 
@@ -453,6 +455,10 @@ final class Commands {
                                 new CreateToken(new AccessToken(text, text, clusters, text, text, time, time))),
                 RevokeToken.class,
                 Combinators.combine(text().ofMaxLength(20), texts, texts).as(RevokeToken::new),
+                Command.ConfirmToken.class,
+                Combinators.combine(text().ofMaxLength(20), texts).as(Command.ConfirmToken::new),
+                Command.VerifyMaster.class,
+                Combinators.combine(names(), Arbitraries.longs()).as(Command.VerifyMaster::new),
                 RecordNotified.class,
                 Arbitraries.longs().map(RecordNotified::new),
                 Command.RecordStores.class,

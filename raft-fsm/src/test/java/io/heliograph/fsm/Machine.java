@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -26,6 +27,7 @@ final class Machine implements StateListener {
 
     static final String CLUSTER = "test";
     static final String PREFIX = "mysql/master";
+    static final AccessToken RESTORE_ADMIN = new AccessToken("restore-1", "admin", List.of(), "new", "", 5_000, 0);
 
     final List<String> events = new ArrayList<>();
     /** Log indexes of the changes of master, each of which makes the node take a snapshot. */

@@ -73,7 +73,7 @@ class StateMachineConfigurationTest {
         Machine restarted = new Machine();
         restarted.machine.restore(m.machine.snapshot());
         Machine restored = new Machine();
-        restored.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        restored.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
         assertThat(restarted.machine.digest()).isEqualTo(m.machine.digest());
         assertThat(List.of(restarted, restored))
                 .allSatisfy(each ->

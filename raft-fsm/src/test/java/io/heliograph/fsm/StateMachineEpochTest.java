@@ -55,7 +55,7 @@ class StateMachineEpochTest {
     void when_a_group_starts_from_a_snapshot_then_it_counts_as_restored_until_an_epoch_begins() {
         m.register("orders", "db1:3306");
         Machine next = new Machine();
-        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, List.of()));
+        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, Machine.RESTORE_ADMIN, List.of()));
 
         assertThat(next.machine.state().epoch()).isEqualTo(2);
         assertThat(next.machine.state().isRestored()).isTrue();
@@ -80,7 +80,7 @@ class StateMachineEpochTest {
         assertThat(m.machine.state().group()).isEqualTo(7);
 
         Machine next = new Machine();
-        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, List.of()));
+        next.machine.restore(m.machine.snapshotOfNextEpoch(9, 0, Machine.RESTORE_ADMIN, List.of()));
         next.applyAt(4, new BeginGroup(4, 10));
         assertThat(next.machine.state().group()).isEqualTo(9);
         assertThat(next.machine.state().epoch()).isEqualTo(4);
@@ -105,7 +105,7 @@ class StateMachineEpochTest {
     void when_stores_have_newer_masters_than_a_restored_snapshot_then_the_highest_revision_wins() {
         Machine restored = new Machine();
         restored.register("orders", "db1:3306");
-        restored.machine.restore(restored.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        restored.machine.restore(restored.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
 
         restored.done(new Command.KeepMaster(Machine.publish("orders", "db2:3306"), Revision.of(1, 5)));
         restored.done(new Command.BeginGroup(3, 7));

@@ -519,7 +519,7 @@ class StateMachineReparentTest {
         enableAutomaticFailover();
         runUntil(Kind.MANUAL_FAILOVER, Phase.PROMOTING);
 
-        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
 
         assertThat(reparent()).isNull();
         assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, its -> its.inSemiSyncSet(true)
@@ -535,7 +535,7 @@ class StateMachineReparentTest {
 
     @Test
     void when_a_restored_group_has_no_automatic_failover_then_it_is_not_paused() {
-        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
 
         assertThat(m.machine.state().pausedUntil()).isZero();
     }

@@ -128,7 +128,7 @@ class StateMachineReplicasTest {
 
     @Test
     void when_the_group_is_restored_then_the_same_list_gets_a_revision_that_passes_the_fence() {
-        node.machine.restore(node.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        node.machine.restore(node.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
         node.done(setReplicas("mysql/replicas", DB2, DB3));
 
         assertThat(node.revisionOf(KEY).epoch()).isEqualTo(2);

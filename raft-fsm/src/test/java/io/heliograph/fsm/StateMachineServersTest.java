@@ -46,7 +46,7 @@ class StateMachineServersTest {
         m.done(new Command.Attributed("alice", REBUILD));
         m.done(new Command.AbortRebuild("orders", DB2, 2));
         m.done(REBUILD);
-        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
+        m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
         m.done(REBUILD);
         m.done(Machine.publish("orders", DB2.toString()));
 

@@ -222,7 +222,9 @@ public final class Daemon implements AutoCloseable {
                                 databases.failoverLimit(),
                                 databases.failoverLimitPeriod().toMillis())),
                 named,
-                cluster -> undelivered(delivery, cluster),
+                cluster -> machine.state().desired().isUnverified(cluster.head())
+                        ? List.of()
+                        : undelivered(delivery, cluster),
                 deliveryCheck::problems));
         Preflights preflights = parts.add(new Preflights(log, machine::state, controller));
         LocalNode node = new LocalNode(

@@ -36,6 +36,6 @@ public final class TokenRevocation {
 
     /** Whether this is an admin token that can always create others. */
     private static boolean isAdmin(@Nullable Token token) {
-        return token != null && token.role() == Role.ADMIN && token.expiresAt() == 0;
+        return token != null && token.role() == Role.ADMIN && token.expiresAt() == 0 && !token.isSuspended();
     }
 }

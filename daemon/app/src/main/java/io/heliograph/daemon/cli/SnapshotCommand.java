@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -146,7 +147,8 @@ final class SnapshotCommand {
             description = {
                 "Create a new group with one node after a majority of the nodes is lost for good.",
                 "Stop this node first. The data of all other nodes is abandoned, so the changes that"
-                        + " only they had are lost."
+                        + " only they had are lost.",
+                "All tokens are suspended until you confirm them, and the command prints a new admin token."
             },
             footer = "heliograph snapshot restore --survivor --abandon-group production")
     static final class Restore extends CliCommand {
@@ -197,6 +199,13 @@ final class SnapshotCommand {
         @Nullable
         Long stopBefore;
 
+        @Option(
+                names = "--confirm-token",
+                paramLabel = "NAME",
+                description = "Do not suspend this token, because you know that it was not revoked. You can repeat"
+                        + " the option.")
+        List<String> confirmedTokens = List.of();
+
         @Option(names = "--dry-run", description = "Only check, and show what would happen.")
         boolean dryRun;
 
@@ -211,14 +220,11 @@ final class SnapshotCommand {
             if (file != null && stopBefore != null) {
                 throw CliException.usage("--stop-before needs --survivor, because a saved snapshot has no log entries");
             }
-            Recovery.Options options = new Recovery.Options(allowSplitBrain, overwrite, dryRun);
+            Recovery.Options options = new Recovery.Options(allowSplitBrain, overwrite, dryRun, confirmedTokens);
             Recovery.Report report = file == null
                     ? Recovery.fromSurvivor(configuration, stopBefore, options)
                     : Recovery.fromFile(configuration, file, options);
             print(configuration.node().id(), report);
-            if (file != null && !dryRun) {
-                console().printNote("tokens that were revoked after the snapshot are valid again: revoke them again");
-            }
             return ExitCodes.DONE;
         }
 
@@ -231,7 +237,10 @@ final class SnapshotCommand {
                     .put("index", report.index())
                     .put("before", report.before())
                     .put("paused", report.isPaused())
-                    .put("dryRun", dryRun);
+                    .put("dryRun", dryRun)
+                    .put("unverified", report.unverified())
+                    .put("adminToken", report.adminToken());
+            shown.set("suspendedTokens", ApiClient.texts(report.suspended()));
             LoggedChange lastKept = report.lastKept();
             shown.set("lastKept", lastKept == null ? shown.nullNode() : json(lastKept));
             Recovery.LastMasterChange lastMasterChange = report.lastMasterChange();
@@ -276,6 +285,10 @@ final class SnapshotCommand {
                 printLine("these clusters are newer in a store than in the snapshot:");
                 print(table);
             }
+            if (!report.suspended().isEmpty()) {
+                printLine("these tokens " + (dryRun ? "would be" : "are")
+                        + " suspended, because they may have been revoked: " + String.join(" ", report.suspended()));
+            }
             if (dryRun) {
                 printLine("nothing was restored; to restore, repeat the command without --dry-run");
                 return;
@@ -288,6 +301,10 @@ final class SnapshotCommand {
                     overwrite
                             ? "the masters of the snapshot will overwrite those in the stores of all nodes"
                             : "if a store that is down or belongs to another node has a newer master, the group adopts that master once it can read the store");
+            if (report.unverified() > 0) {
+                printLine(
+                        "the keys of a monitored cluster stay as they are until a probe finds its master writable, or you publish one");
+            }
             if (report.isPaused()) {
                 printLine(
                         "automatic failover is paused, and no switchover or failover is resumed, because masters may have changed since; check them with heliograph cluster list, then run heliograph resume");
@@ -295,8 +312,11 @@ final class SnapshotCommand {
             if (!report.before().isEmpty()) {
                 printLine("the old log is kept in " + report.before());
             }
-            printLine("next: start this node; then, for each other node, run heliograph member add, move its data"
-                    + " directory away, and start it");
+            printLine("save this new admin token, which is not shown again:");
+            printLine(Objects.requireNonNull(report.adminToken()));
+            printLine(
+                    "next: start this node, and use that token to run heliograph token confirm for the tokens that you trust;"
+                            + " then, for each other node, run heliograph member add, move its data directory away, and start it");
         }
 
         private static ObjectNode json(LoggedChange change) {

@@ -18,9 +18,12 @@ import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -31,14 +34,19 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "token",
         description = {
-            "Create, list and revoke tokens for the HTTP API.",
+            "Create, list, confirm and revoke tokens for the HTTP API.",
             "A token is normally stored in the Raft group, and is valid on all nodes. With"
                     + " --tokens-file, these commands use one node's tokens file instead, which works without"
                     + " a leader."
         },
         footer = "heliograph token create hooks --role write",
         synopsisSubcommandLabel = "COMMAND",
-        subcommands = {TokenCommand.Create.class, TokenCommand.ListAll.class, TokenCommand.Revoke.class})
+        subcommands = {
+            TokenCommand.Create.class,
+            TokenCommand.ListAll.class,
+            TokenCommand.Confirm.class,
+            TokenCommand.Revoke.class
+        })
 final class TokenCommand implements Callable<Integer> {
 
     private static final String PATH = "/v1/tokens";
@@ -219,12 +227,19 @@ final class TokenCommand implements Callable<Integer> {
                         token.path("clusters").isEmpty()
                                 ? "all"
                                 : String.join(" ", ApiClient.strings(token.path("clusters"))),
-                        token.path("expired").asBoolean()
-                                ? "expired"
-                                : token.path("expires").asText("never"),
+                        expiry(token),
                         token.path("inFile").asBoolean() ? "tokens file" : "group"));
                 print(table);
             });
+        }
+
+        private static String expiry(JsonNode token) {
+            if (token.path("expired").asBoolean()) {
+                return "expired";
+            }
+            return token.path("suspended").asBoolean()
+                    ? "suspended"
+                    : token.path("expires").asText("never");
         }
 
         private static ArrayNode inFile(Tokens known) {
@@ -242,6 +257,40 @@ final class TokenCommand implements Callable<Integer> {
                     .put("certificate", subject)
                     .put("inFile", true));
             return list;
+        }
+    }
+
+    @Command(
+            name = "confirm",
+            description = {
+                "Accept tokens again that a restore has suspended.",
+                "The restore may have lost a revocation, so confirm only the tokens that you still trust."
+            },
+            footer = "heliograph token confirm hook-orders prometheus")
+    static final class Confirm extends ClientCommand {
+
+        @Parameters(paramLabel = "NAME", arity = "1..*", description = "The name of a token.")
+        List<String> names = List.of();
+
+        @Override
+        public Integer call() {
+            List<String> confirmed = new ArrayList<>();
+            Set<String> notAsked = new TreeSet<>();
+            for (String name : names) {
+                try {
+                    JsonNode response = api().call("POST", PATH + "/" + ApiClient.encoded(name) + "/confirm", "");
+                    notAsked.addAll(ApiClient.strings(response.path("notAsked")));
+                } catch (CliException e) {
+                    throw e.after(confirmed);
+                }
+                confirmed.add("the token '" + name + "' was confirmed");
+            }
+            if (!notAsked.isEmpty()) {
+                console()
+                        .printNote("these nodes did not respond; if their tokens files have other tokens with these"
+                                + " names, repeat the command when they are up: " + String.join(" ", notAsked));
+            }
+            return ExitCodes.DONE;
         }
     }
 

@@ -12,6 +12,7 @@ import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Readiness;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
@@ -64,6 +65,21 @@ public record ClusterReport(
                 named,
                 cluster.tenure().rejected(),
                 hold);
+    }
+
+    /** Null unless the keys wait for a probe of the restored master. */
+    static @Nullable ActiveCondition holdAfterRestore(RegisteredCluster cluster, ReplicatedState state) {
+        // the controller has its own condition for a withdrawn master
+        if (!state.clusters().isUnverified(cluster.alias()) || cluster.isWithdrawn()) {
+            return null;
+        }
+        return ActiveCondition.of(
+                        Condition.UNCONFIRMED_MASTER,
+                        "its keys stay as they are until a probe finds the restored master "
+                                + cluster.master().address() + " writable",
+                        Remedy.of(
+                                "If that lasts, find the real master, and publish it.", Commands.show(cluster.alias())))
+                .withImpact(Impact.DOUBTFUL_MASTER);
     }
 
     /** The worst first. A warning that follows from the fault of a server is a consequence of that fault. */

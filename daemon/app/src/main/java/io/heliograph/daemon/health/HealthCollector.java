@@ -152,7 +152,9 @@ public final class HealthCollector {
                 cluster,
                 controller,
                 survey.masters.of(cluster, node.machine().state()),
-                survey.holds.get(cluster.alias()));
+                survey.holds.getOrDefault(
+                        cluster.alias(),
+                        ClusterReport.holdAfterRestore(cluster, node.machine().state())));
     }
 
     /** Leaves the clusters out until this node has caught up, because its state may be stale. */

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.node;
 
+import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.delivery.Delivery;
@@ -66,6 +68,9 @@ public final class Recovery {
      * @param newer the clusters that differ in a store, and are newer there than in the snapshot
      * @param undecided those of them that the new group could not take over
      * @param unreadable the error, by store
+     * @param unverified number of monitored clusters, whose keys stay as they are until a probe or a publish
+     * @param adminToken the new admin token with its secret; null in a dry run
+     * @param suspended the names of the tokens that await their confirmation
      */
     public record Report(
             long index,
@@ -79,7 +84,10 @@ public final class Recovery {
             boolean isPaused,
             List<NewerMaster> newer,
             List<NewerMaster> undecided,
-            Map<String, String> unreadable) {}
+            Map<String, String> unreadable,
+            int unverified,
+            @Nullable String adminToken,
+            List<String> suspended) {}
 
     /**
      * What the operator has allowed.
@@ -87,8 +95,9 @@ public final class Recovery {
      * @param allowSplit to restore even though a majority of the other nodes is running, which splits the group
      * @param overwrite to overwrite masters that are newer in a store
      * @param dryRun to report only, and leave the log as it is
+     * @param confirmedTokens the names of the tokens that are not suspended
      */
-    public record Options(boolean allowSplit, boolean overwrite, boolean dryRun) {}
+    public record Options(boolean allowSplit, boolean overwrite, boolean dryRun, List<String> confirmedTokens) {}
 
     /**
      * Content of a saved snapshot.
@@ -261,18 +270,20 @@ public final class Recovery {
             // read now, because adopting the stores' masters adds entries to the history
             List<MasterChange> history = machine.state().history().all();
             long number = OfflineRaftDirectory.newNumber();
-            NewerMasters.Survey survey = survey(number);
+            RestoredTokens tokens =
+                    new RestoredTokens(configuration, machine.state().tokens());
+            List<Command> amendments = new ArrayList<>(tokens.confirmations(options.confirmedTokens()));
+            NewerMasters.Survey survey = survey(number, tokens.admin());
             String prefix = configuration.kv().masterPrefix();
             // leaves room for the first write, which takes another epoch
             long storesEpoch = Math.min(survey.epoch(), Revision.MAX_EPOCH - 3);
-            byte[] state = machine.snapshotOfNextEpoch(
-                    number,
-                    storesEpoch,
+            amendments.addAll(
                     options.overwrite()
                             ? List.of(new RaiseEpoch(Math.max(machine.state().epoch(), storesEpoch) + 2))
                             : survey.masters().stream()
                                     .flatMap(each -> each.command(prefix, System.currentTimeMillis()).stream())
                                     .toList());
+            byte[] state = machine.snapshotOfNextEpoch(number, storesEpoch, tokens.admin(), amendments);
             // first, so that an unreadable state never replaces the old log
             machine.restore(state);
             // a full disk would leave half of raft.new behind
@@ -300,7 +311,10 @@ public final class Recovery {
                     newer.stream()
                             .filter(each -> now.desired().isOutdatedBy(prefix + "/" + each.alias(), each.revision()))
                             .toList(),
-                    survey.unreadable());
+                    survey.unreadable(),
+                    now.clusters().monitored().size(),
+                    options.dryRun() ? null : tokens.bearer(),
+                    tokens.suspendedIn(now.tokens()));
         } catch (StartupException | IOException | CorruptLogException e) {
             throw StartupException.of(e, dataDir, "cannot create the new group: ");
         } catch (SnapshotException | IllegalStateException e) {
@@ -312,9 +326,9 @@ public final class Recovery {
      * Compares this node's stores with the state of the new group. The internal store is never newer than the node's
      * log.
      */
-    private NewerMasters.Survey survey(long number) throws IOException {
+    private NewerMasters.Survey survey(long number, AccessToken admin) throws IOException {
         StateMachine next = new StateMachine(configuration.group(), new StateListener() {});
-        next.restore(machine.snapshotOfNextEpoch(number, 0, List.of()));
+        next.restore(machine.snapshotOfNextEpoch(number, 0, admin, List.of()));
         Owner owner = new Owner(configuration.group());
         try (Delivery delivery = new Delivery(next.state()::desired, () -> owner, new Metrics());
                 StoreManager stores = new StoreManager(delivery, owner)) {

@@ -1,9 +1,11 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.Master;
@@ -11,8 +13,16 @@ import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Placement;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.KnownTokens;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.auth.SecretHash;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.config.TokensFile;
 import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.fsm.StateListener;
+import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.atomix.log.DurableLog;
@@ -25,6 +35,7 @@ import io.heliograph.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -169,6 +180,59 @@ class RestoreCommandTest {
         Files.delete(data("raft.new/identity"));
 
         restore(directory.resolve("saved")).expectFailure(10, "delete it and try again");
+    }
+
+    @Test
+    void when_a_survivor_is_restored_then_only_the_new_admin_and_the_confirmed_tokens_work() throws Exception {
+        survive(token("hook"), token("leaver"));
+        TokensFile.write(
+                directory.resolve("tokens.yaml"), new Tokens(Map.of("admin", inFile(), "read", inFile()), Map.of()));
+        Path file = directory.resolve("h.yaml");
+        Files.writeString(
+                file, Files.readString(file).replace("\nhttp: {", "\nhttp: { auth: { tokens-file: tokens.yaml },"));
+        byte[] log = Files.readAllBytes(data("raft/log"));
+
+        survivor("--confirm-token=typo").expectFailure(1, "'typo' is unknown or revoked");
+        assertThat(survivor("--dry-run").out())
+                .contains("admin hook leaver read restore-1")
+                .doesNotContain("restore-2");
+        assertThat(data("raft/log")).hasBinaryContent(log);
+
+        JsonNode report = new ObjectMapper()
+                .readTree(survivor("--confirm-token=hook", "--confirm-token=read", "--output=json")
+                        .out());
+
+        assertThat(report.path("suspendedTokens"))
+                .map(JsonNode::asText)
+                .containsExactly("admin", "leaver", "restore-1");
+        StateMachine restored = new StateMachine("test", new StateListener() {});
+        restored.restore(Objects.requireNonNull(SnapshotEnvelope.read(RaftDirectory.open(data("raft"))))
+                .application()
+                .array());
+        Authenticator authenticator = Authenticator.requiring(
+                new KnownTokens(() -> Tokens.NONE, restored.state()::tokens), InstantSource.system());
+        String bearer = "Bearer " + report.path("adminToken").asText();
+        assertThat(authenticator
+                        .authenticate(bearer, null, "here", false)
+                        .caller()
+                        .role())
+                .isEqualTo(Role.ADMIN);
+        assertThat(authenticator
+                        .authenticate("Bearer hook.old", null, "here", false)
+                        .caller()
+                        .role())
+                .isEqualTo(Role.WRITE);
+        assertThatThrownBy(() -> authenticator.authenticate("Bearer leaver.old", null, "here", false))
+                .hasMessageContaining("is suspended");
+    }
+
+    private static Tokens.Token inFile() {
+        return new Tokens.Token(Role.READ, SecretHash.ofGenerated("old"));
+    }
+
+    private static byte[] token(String name) {
+        String hash = SecretHash.ofGenerated("old").toString();
+        return CommandCodec.encode(new Command.CreateToken(new AccessToken(name, "write", List.of(), hash, "", 1, 0)));
     }
 
     /** Creates a node with one cluster in its snapshot. Returns the index of the first command in its log. */

@@ -91,9 +91,11 @@ public final class Authenticator {
      * @param authorization the {@code Authorization} header; null when there is none
      * @param subject subject of the verified client certificate; null when there is none
      * @param address address of the client
+     * @param acceptsSuspended whether to accept a token that a restore has suspended
      * @throws AuthException when the credentials are missing or wrong, or after too many failures from this address
      */
-    public AuthenticatedCaller authenticate(@Nullable String authorization, @Nullable String subject, String address)
+    public AuthenticatedCaller authenticate(
+            @Nullable String authorization, @Nullable String subject, String address, boolean acceptsSuspended)
             throws AuthException {
         Supplier<Tokens> current = tokens;
         if (current == null) {
@@ -101,7 +103,8 @@ public final class Authenticator {
         }
         try {
             if (authorization != null) {
-                return authenticateToken(authorization, current, address);
+                Tokens known = current.get();
+                return authenticated(logIn(authorization, known, address), known, current, acceptsSuspended);
             }
             if (subject != null) {
                 return authenticateCertificate(subject, current);
@@ -113,14 +116,12 @@ public final class Authenticator {
         throw unknown("authentication required: send a token in the Authorization header, as 'Bearer …'");
     }
 
-    private AuthenticatedCaller authenticateToken(String authorization, Supplier<Tokens> current, String address)
-            throws AuthException {
-        Tokens known = current.get();
+    private CachedLogin logIn(String authorization, Tokens known, String address) throws AuthException {
         String fingerprint = fingerprint(authorization);
         Optional<Credentials> credentials = Credentials.parse(authorization);
         Optional<CachedLogin> cached = cached(fingerprint, known);
         if (cached.isPresent()) {
-            return authenticated(cached.get(), known, current);
+            return cached.get();
         }
         Optional<CachedLogin> login =
                 credentials.isEmpty() ? Optional.empty() : check(credentials.get(), known, address, fingerprint);
@@ -130,22 +131,28 @@ public final class Authenticator {
             }
             throw unknown("unknown token: check for a typing error, or whether the token was revoked");
         }
-        return authenticated(login.get(), known, current);
+        return login.get();
     }
 
-    private AuthenticatedCaller authenticated(CachedLogin login, Tokens known, Supplier<Tokens> current)
-            throws AuthException {
+    private AuthenticatedCaller authenticated(
+            CachedLogin login, Tokens known, Supplier<Tokens> current, boolean acceptsSuspended) throws AuthException {
         String name = login.caller().name();
         long expiresAt = known.token(name).map(Tokens.Token::expiresAt).orElse(0L);
         if (expiresAt != 0 && expiresAt <= clock.millis()) {
             throw unknown(
                     "the token " + name + " expired at " + Instant.ofEpochMilli(expiresAt) + "; create another one");
         }
+        if (!acceptsSuspended
+                && known.token(name).filter(Tokens.Token::isSuspended).isPresent()) {
+            throw unknown("the token " + name + " is suspended, because the group was restored; unless it was revoked,"
+                    + " run heliograph token confirm " + name + " with the admin token that the restore printed");
+        }
         return new AuthenticatedCaller(login.caller(), () -> {
             Tokens now = current.get();
             return login.isValid(now)
                     && now.token(name)
                             .filter(token -> !token.isExpired(clock.millis()))
+                            .filter(token -> acceptsSuspended || !token.isSuspended())
                             .isPresent();
         });
     }

@@ -55,21 +55,29 @@ public final class KnownTokens implements Supplier<Tokens> {
         Map<String, Token> accepted = new TreeMap<>(ofFile.tokens());
         accepted.values()
                 .removeIf(token -> ofGroup.revoked().contains(token.hash().toString()));
+        accepted.replaceAll((name, token) -> new Token(
+                token.role(),
+                token.hash(),
+                token.clusters(),
+                token.expiresAt(),
+                ofGroup.isSuspendedInFile(token.hash().toString(), token.hash().createdAt())));
         return accepted;
     }
 
     private static Tokens merge(Tokens ofFile, AccessTokens ofGroup) {
         Map<String, Token> all = new HashMap<>();
-        ofGroup.byName().forEach((name, token) -> token(token).ifPresent(known -> all.put(name, known)));
+        ofGroup.byName().forEach((name, token) -> token(token, ofGroup.isSuspended(name))
+                .ifPresent(known -> all.put(name, known)));
         all.putAll(ofFile(ofFile, ofGroup));
         return new Tokens(all, ofFile.certificates());
     }
 
     /** Empty if another version created a token that this one does not accept. */
-    private static Optional<Token> token(AccessToken token) {
+    private static Optional<Token> token(AccessToken token, boolean isSuspended) {
         try {
             SecretHash hash = SecretHash.parse(token.hash());
-            return Role.of(token.role()).map(role -> new Token(role, hash, token.clusters(), token.expiresAt()));
+            return Role.of(token.role())
+                    .map(role -> new Token(role, hash, token.clusters(), token.expiresAt(), isSuspended));
         } catch (IllegalArgumentException e) {
             return Optional.empty();
         }

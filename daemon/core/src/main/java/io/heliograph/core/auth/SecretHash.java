@@ -2,6 +2,7 @@ package io.heliograph.core.auth;
 
 import com.google.common.hash.Hashing;
 import com.google.common.primitives.Bytes;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -30,6 +31,11 @@ public final class SecretHash {
     private static final int SALT_BYTES = 16;
     private static final int HASH_BYTES = 32;
     private static final int MAX_BYTES = 64;
+    /** Begins a salt that continues with its creation time, as a big-endian long, and then with the random bytes. */
+    private static final int DATED_SALT = 0x48475431;
+
+    private static final int DATED_SALT_BYTES = Integer.BYTES + Long.BYTES + SALT_BYTES;
+
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private final String scheme;
@@ -51,7 +57,7 @@ public final class SecretHash {
 
     /** The hash of a generated secret. */
     public static SecretHash ofGenerated(String secret) {
-        byte[] salt = random(SALT_BYTES);
+        byte[] salt = newSalt();
         return new SecretHash(GENERATED, 1, salt, digest(salt, secret));
     }
 
@@ -61,7 +67,7 @@ public final class SecretHash {
     }
 
     static SecretHash ofPassword(String password, int rounds) {
-        byte[] salt = random(SALT_BYTES);
+        byte[] salt = newSalt();
         return new SecretHash(PASSWORD, rounds, salt, stretch(salt, rounds, password));
     }
 
@@ -127,6 +133,23 @@ public final class SecretHash {
         } finally {
             spec.clearPassword();
         }
+    }
+
+    private static byte[] newSalt() {
+        return ByteBuffer.allocate(DATED_SALT_BYTES)
+                .putInt(DATED_SALT)
+                .putLong(System.currentTimeMillis())
+                .put(random(SALT_BYTES))
+                .array();
+    }
+
+    /**
+     * When the hash was made, in milliseconds since 1970; 0 if unknown. The time is part of the salt, because nodes of
+     * the first release reject a tokens file with any further key.
+     */
+    long createdAt() {
+        ByteBuffer bytes = ByteBuffer.wrap(salt);
+        return salt.length == DATED_SALT_BYTES && bytes.getInt() == DATED_SALT ? bytes.getLong() : 0;
     }
 
     private static byte[] random(int count) {

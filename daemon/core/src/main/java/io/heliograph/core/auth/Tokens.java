@@ -29,11 +29,16 @@ public record Tokens(Map<String, Token> tokens, Map<String, Caller> certificates
      * @param hash hash of the secret
      * @param clusters see {@link Caller#clusters}
      * @param expiresAt expiry time in milliseconds since the Unix epoch; 0 for never
+     * @param isSuspended whether it awaits its confirmation after a restore
      */
-    public record Token(Role role, SecretHash hash, List<String> clusters, long expiresAt) {
+    public record Token(Role role, SecretHash hash, List<String> clusters, long expiresAt, boolean isSuspended) {
         /** @throws IllegalArgumentException as {@link #checkClusters} */
         public Token {
             checkClusters(role, clusters);
+        }
+
+        public Token(Role role, SecretHash hash, List<String> clusters, long expiresAt) {
+            this(role, hash, clusters, expiresAt, false);
         }
 
         public Token(Role role, SecretHash hash) {

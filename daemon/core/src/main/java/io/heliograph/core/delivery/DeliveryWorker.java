@@ -395,7 +395,7 @@ final class DeliveryWorker {
         List<Write> batch = new ArrayList<>();
         DesiredState now = desiredState();
         for (HeadState head : poison.choose(backlog.next(BATCH))) {
-            if (suspendIfDisputed(head)) {
+            if (suspendIfDisputed(head) || skipIfUnverified(head)) {
                 continue;
             }
             Revision inherited = now.inherited(head.name).orElse(null);
@@ -404,7 +404,7 @@ final class DeliveryWorker {
                 Write write = new Write(head, set.get(), inherited);
                 if (store.awaitsCatchUp(write.set)) {
                     parkUntilCaughtUp(write);
-                } else if (desiredState().get(head.name).equals(set)) {
+                } else if (desiredState().get(head.name).equals(set) && !skipIfUnverified(head)) {
                     // The node may have caught up since the first read. If that superseded the set, the head stays due
                     batch.add(write);
                 }
@@ -430,8 +430,7 @@ final class DeliveryWorker {
      * because the store may have another master with the same revision. {@code blank-without-quorum} still applies.
      */
     private boolean suspendIfDisputed(HeadState head) {
-        if (disputed.contains(head.name)
-                && !(store.quorum().isBlank() && desiredState().isOfCluster(head.name))) {
+        if (disputed.contains(head.name) && !store.isBlanked(head.name)) {
             head.isSuspended = true;
             backlog.remove(head);
             if (!disputed.contains(head.name)) {
@@ -444,6 +443,21 @@ final class DeliveryWorker {
             head.isSuspended = false;
         }
         return false;
+    }
+
+    /**
+     * Leaves the keys of a restored cluster as they are, until the state machine announces them again. As for a
+     * disputed head, the store does not count as lagging, and {@code blank-without-quorum} still applies.
+     */
+    private boolean skipIfUnverified(HeadState head) {
+        if (!desiredState().isUnverified(head.name) || store.isBlanked(head.name)) {
+            return false;
+        }
+        backlog.remove(head);
+        if (!desiredState().isUnverified(head.name)) {
+            backlog.add(List.of(head.name));
+        }
+        return true;
     }
 
     /** A parked head does not delay the drift check. {@link Delivery#open} makes it due again. */

@@ -36,8 +36,12 @@ record StoreWithLayout(
      * a master without waiting.
      */
     boolean awaitsCatchUp(WriteSet set) {
-        boolean isBlanked = quorum.isBlank() && desired.get().isOfCluster(set.head());
-        return !isBlanked && catchUp.holdsBack(set.revision());
+        return !isBlanked(set.head()) && catchUp.holdsBack(set.revision());
+    }
+
+    /** Whether {@code blank-without-quorum} empties the keys with this head now. */
+    boolean isBlanked(String head) {
+        return quorum.isBlank() && desired.get().isOfCluster(head);
     }
 
     /**

@@ -86,6 +86,8 @@ public record Intent(List<String> subjects, String value) {
                             RELEASE_FAILOVERS,
                             RECORD_LOSS,
                             RECORD_NOTIFIED,
+                            CONFIRM_TOKEN,
+                            VERIFY_MASTER,
                             RECORD_STORES,
                             FORGET_STORES,
                             ATTRIBUTED,

@@ -44,7 +44,7 @@ class AuthenticatorTest {
     }
 
     private Caller identify(@Nullable String header, @Nullable String subject, String address) throws AuthException {
-        return authenticator.authenticate(header, subject, address).caller();
+        return authenticator.authenticate(header, subject, address, false).caller();
     }
 
     private AuthException rejected(@Nullable String header, String address) {
@@ -55,7 +55,7 @@ class AuthenticatorTest {
 
     @Test
     void when_authentication_is_disabled_then_every_caller_is_admin() throws Exception {
-        assertThat(Authenticator.open().authenticate(null, null, HERE).caller())
+        assertThat(Authenticator.open().authenticate(null, null, HERE, false).caller())
                 .isEqualTo(new Caller("anonymous", Role.ADMIN, "open"));
         assertThat(Authenticator.open().isRequired()).isFalse();
     }
@@ -126,9 +126,9 @@ class AuthenticatorTest {
 
     @Test
     void when_a_token_or_certificate_changes_then_an_authenticated_caller_becomes_invalid() throws Exception {
-        AuthenticatedCaller token = authenticator.authenticate("Bearer alice.s3cret", null, HERE);
-        AuthenticatedCaller again = authenticator.authenticate("Bearer alice.s3cret", null, HERE);
-        AuthenticatedCaller certificate = authenticator.authenticate(null, "CN=deploy,O=Example", HERE);
+        AuthenticatedCaller token = authenticator.authenticate("Bearer alice.s3cret", null, HERE, false);
+        AuthenticatedCaller again = authenticator.authenticate("Bearer alice.s3cret", null, HERE, false);
+        AuthenticatedCaller certificate = authenticator.authenticate(null, "CN=deploy,O=Example", HERE, false);
         Tokens before = tokens;
         for (Tokens changed : List.of(
                 Tokens.NONE,
@@ -145,7 +145,10 @@ class AuthenticatorTest {
                         .isFalse();
             }
         }
-        assertThat(Authenticator.open().authenticate(null, null, HERE).isValid().getAsBoolean())
+        assertThat(Authenticator.open()
+                        .authenticate(null, null, HERE, false)
+                        .isValid()
+                        .getAsBoolean())
                 .isTrue();
     }
 

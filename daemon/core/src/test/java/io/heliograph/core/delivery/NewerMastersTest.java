@@ -39,7 +39,8 @@ class NewerMastersTest {
     void restore() {
         old.beginGroup();
         old.setMaster("orders", "db1:3306");
-        restored.machine().restore(old.machine().snapshotOfNextEpoch(9, 0, List.of()));
+        restored.machine()
+                .restore(old.machine().snapshotOfNextEpoch(9, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
         restored.apply(new Command.BeginGroup(3, 9));
         restored.setListeners(delivery::changed, delivery::changedAll);
         delivery.open();
@@ -141,7 +142,8 @@ class NewerMastersTest {
                 new ClusterSettings(Monitoring.Kind.MYSQL, List.of(db1, HostPort.parse("db2:3306")));
         old.apply(new Command.ConfigureCluster("orders", db1, null, monitored));
         withdrawInOldGroup();
-        restored.machine().restore(old.machine().snapshotOfNextEpoch(9, 0, List.of()));
+        restored.machine()
+                .restore(old.machine().snapshotOfNextEpoch(9, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
         restored.apply(new Command.BeginGroup(3, 9));
         withdrawInOldGroup();
 
@@ -253,5 +255,30 @@ class NewerMastersTest {
         join("consul", store, KeyLayout.CLASSIC);
 
         assertThat(orders().master().address()).hasToString("db1:3306");
+    }
+
+    @Test
+    void when_a_monitored_cluster_is_restored_then_its_keys_stay_untouched_until_its_master_is_verified() {
+        HostPort master = orders().master().address();
+        old.apply(new Command.ConfigureCluster(
+                "orders",
+                master,
+                null,
+                new ClusterSettings(Monitoring.Kind.MYSQL, List.of(master, HostPort.parse("db2:3306")))));
+        old.setMaster("users", "db9:3306");
+        restored.machine()
+                .restore(old.machine().snapshotOfNextEpoch(9, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
+        restored.apply(new Command.BeginGroup(3, 9));
+        FakeStore wiped = new FakeStore();
+
+        join("consul", wiped, KeyLayout.CLASSIC);
+        submit();
+        settle();
+        assertThat(wiped.written()).extracting(WriteSet::head).containsOnly(PREFIX + "/users");
+        assertThat(delivery.status()).allMatch(store -> store.lagMillis() == 0);
+
+        restored.apply(new Command.VerifyMaster("orders", orders().revision().value()));
+        settle();
+        assertThat(masters(wiped)).containsOnly("db1:3306");
     }
 }

@@ -156,7 +156,7 @@ class WriteServiceTest {
     private void restoreASnapshot() {
         StateMachineFixture old = new StateMachineFixture();
         old.setMaster("quiet", "db1:3306");
-        state.machine().restore(old.machine().snapshotOfNextEpoch(7, 0, List.of()));
+        state.machine().restore(old.machine().snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
     }
 
     @Test

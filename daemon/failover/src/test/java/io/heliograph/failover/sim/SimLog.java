@@ -2,6 +2,7 @@ package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -197,7 +198,7 @@ public final class SimLog {
 
     /** What {@code snapshot restore} would make of the current state. */
     public byte[] backup() {
-        return machine.snapshotOfNextEpoch(2, 0, List.of());
+        return machine.snapshotOfNextEpoch(2, 0, StateMachineFixture.RESTORE_ADMIN, List.of());
     }
 
     /** Replaces the group by one that is restored from a {@link #backup}. */

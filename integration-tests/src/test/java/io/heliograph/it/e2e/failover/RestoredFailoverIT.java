@@ -74,6 +74,11 @@ class RestoredFailoverIT {
                     .atMost(SOON)
                     .until(() -> isWritable(databases, 1) && !isWritable(databases, 2));
             assertThat(topology(node).has("lastOperation")).isFalse();
+
+            // the restored master is read-only; the nodes may find the real one, but never write the restored one
+            assertThat(stored(node)).doesNotContain(databases.server(2).address());
+            node.put(CLUSTER + "/master?wait=all", Map.of("master", first)).orThrow();
+            assertThat(stored(node)).contains(first);
         }
     }
 
@@ -137,6 +142,11 @@ class RestoredFailoverIT {
                     .atMost(SOON)
                     .until(() -> !topology(node).toString().contains("\"unconfirmed-master\"") && !isBlank(node));
         }
+    }
+
+    /** The values in the node's own store, which was wiped with it. */
+    private static List<String> stored(HeliographNode node) {
+        return node.get("/v1/kv?store=internal").orThrow().findValuesAsText("value");
     }
 
     private static boolean isBlank(HeliographNode node) {

@@ -37,7 +37,7 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
         try {
             AuthenticatedCaller authenticated = needed == null
                     ? AuthenticatedCaller.permanent(new Caller(Caller.ANONYMOUS, Role.READ, "open"))
-                    : authenticate(request);
+                    : authenticate(request, access);
             // checked after authentication, so that the audit log names the caller
             if (needed != null && !authenticator.isRequired()) {
                 checkHost(request);
@@ -55,11 +55,12 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
         }
     }
 
-    private AuthenticatedCaller authenticate(Request request) throws AuthException {
+    private AuthenticatedCaller authenticate(Request request, RouteAccess access) throws AuthException {
         AuthenticatedCaller sender = authenticator.authenticate(
                 request.getHeaders().get(HttpHeader.AUTHORIZATION),
                 certificateSubject(request),
-                Request.getRemoteAddr(request));
+                Request.getRemoteAddr(request),
+                access.acceptsSuspended());
         if (authenticator.isRequired()) {
             request.setAttribute(CALLER, sender.caller());
         }

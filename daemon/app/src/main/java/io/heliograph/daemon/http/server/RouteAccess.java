@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * @param role the role that the caller needs; null for a route without authentication
  * @param changes whether the route changes state
  * @param maxBodyBytes longest body
+ * @param acceptsSuspended whether a token that a restore has suspended is enough
  */
-public record RouteAccess(@Nullable Role role, boolean changes, int maxBodyBytes) {
+public record RouteAccess(@Nullable Role role, boolean changes, int maxBodyBytes, boolean acceptsSuspended) {
 
     private static final int MAX_BODY_BYTES = 1024 * 1024;
 
@@ -23,6 +24,13 @@ public record RouteAccess(@Nullable Role role, boolean changes, int maxBodyBytes
 
     /** Reads data that the role {@code read} must not see. */
     public static final RouteAccess SECRET = new RouteAccess(Role.ADMIN, false, MAX_BODY_BYTES);
+
+    /** A proxy's health check, which must not miss a failover while its token awaits confirmation. */
+    public static final RouteAccess PROXY_CHECK = new RouteAccess(Role.READ, false, MAX_BODY_BYTES, true);
+
+    private RouteAccess(@Nullable Role role, boolean changes, int maxBodyBytes) {
+        this(role, changes, maxBodyBytes, false);
+    }
 
     /** Whether each request gets a line in the audit log. */
     boolean isAudited() {

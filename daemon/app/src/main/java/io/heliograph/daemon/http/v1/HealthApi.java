@@ -51,8 +51,8 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
                     RaftStatus status = node.log().status();
                     return check(status.isLeader() && status.hasQuorum(), "leader", "not the leader");
                 })
-                .add("GET", "/health/master/{alias}/{master}", this::master)
-                .add("GET", "/health/replica/{alias}/{server}", this::replica)
+                .add("GET", "/health/master/{alias}/{master}", RouteAccess.PROXY_CHECK, this::master)
+                .add("GET", "/health/replica/{alias}/{server}", RouteAccess.PROXY_CHECK, this::replica)
                 .add(
                         "GET",
                         "/metrics",
@@ -80,6 +80,9 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         HostPort master = cluster.master().address();
         if (cluster.isWithdrawn()) {
             return ApiResponse.text(409, "not the master: there is none, since " + master + " is dead\n");
+        }
+        if (node.state().clusters().isUnverified(alias)) {
+            return ApiResponse.text(503, "unknown: no probe has found the restored master writable yet\n");
         }
         return master.equals(asked)
                 ? ApiResponse.text(200, "master\n")

@@ -29,6 +29,7 @@ import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.NotEmpty;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.fsm.AccessTokens;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -40,7 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/tokens}: lists, creates and revokes the API tokens of the group. */
+/** {@code /v1/tokens}: lists, creates, confirms and revokes the API tokens of the group. */
 public final class TokensApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -64,12 +65,16 @@ public final class TokensApi {
             String role,
             List<String> clusters,
             boolean inFile,
+            boolean suspended,
             @JsonUnwrapped @Nullable Lifetime lifetime) {}
 
     record Lifetime(String createdBy, Instant created, @Nullable Instant expires, boolean expired) {}
 
     @ResponseSchema("revokeToken")
     record Revoked(String name, List<String> notAsked) {}
+
+    @ResponseSchema("confirmToken")
+    record Confirmed(String name, List<String> notAsked) {}
 
     private static final QueryFormat<String, String> TOKENS_FILE_QUERY = new QueryFormat<>(
             "tokens-file",
@@ -102,6 +107,7 @@ public final class TokensApi {
     public void addTo(Router router) {
         router.add("GET", "/v1/tokens", RouteAccess.SECRET, node.read(request -> list()))
                 .add("POST", "/v1/tokens", RouteAccess.ADMIN, this::create)
+                .add("POST", "/v1/tokens/{name}/confirm", RouteAccess.ADMIN, this::confirm)
                 .add("DELETE", "/v1/tokens/{name}", RouteAccess.ADMIN, this::revoke);
     }
 
@@ -119,9 +125,17 @@ public final class TokensApi {
                         each.getValue().role().word(),
                         each.getValue().clusters(),
                         true,
+                        each.getValue().isSuspended(),
                         null));
-        Stream<Listed> inGroup = node.state().tokens().byName().values().stream()
-                .map(token -> new Listed(token.name(), token.role(), token.clusters(), false, lifetime(token)));
+        AccessTokens ofGroup = node.state().tokens();
+        Stream<Listed> inGroup = ofGroup.byName().values().stream()
+                .map(token -> new Listed(
+                        token.name(),
+                        token.role(),
+                        token.clusters(),
+                        false,
+                        ofGroup.isSuspended(token.name()),
+                        lifetime(token)));
         return ApiResponse.list(Stream.concat(inFile, inGroup));
     }
 
@@ -176,21 +190,35 @@ public final class TokensApi {
         String name = request.path("name");
         List<String> otherAdmins = HttpProblem.require(TokenRevocation.remainingAdmins(accepted.get(), name));
         Map<String, Optional<String>> inFiles = inFiles(name);
-        List<String> hashes = inFiles.values().stream()
+        WriteOutcome outcome = writes.commit(
+                request, () -> service.append(new Command.RevokeToken(name, hashes(inFiles), otherAdmins)));
+        return outcome instanceof WriteOutcome.Committed
+                ? ApiResponse.ok(new Revoked(name, notAsked(inFiles)))
+                : WriteHandler.problem(outcome);
+    }
+
+    private ApiResponse confirm(ApiRequest request) {
+        String name = request.path("name");
+        Map<String, Optional<String>> inFiles = inFiles(name);
+        WriteOutcome outcome =
+                writes.commit(request, () -> service.append(new Command.ConfirmToken(name, hashes(inFiles))));
+        return outcome instanceof WriteOutcome.Committed
+                ? ApiResponse.ok(new Confirmed(name, notAsked(inFiles)))
+                : WriteHandler.problem(outcome);
+    }
+
+    private static List<String> hashes(Map<String, Optional<String>> inFiles) {
+        return inFiles.values().stream()
                 .flatMap(Optional::stream)
                 .filter(hash -> !hash.isEmpty())
                 .distinct()
                 .toList();
-        WriteOutcome outcome =
-                writes.commit(request, () -> service.append(new Command.RevokeToken(name, hashes, otherAdmins)));
-        if (!(outcome instanceof WriteOutcome.Committed)) {
-            return WriteHandler.problem(outcome);
-        }
-        return ApiResponse.ok(new Revoked(
-                name,
-                inFiles.entrySet().stream()
-                        .filter(each -> each.getValue().isEmpty())
-                        .map(Map.Entry::getKey)
-                        .toList()));
+    }
+
+    private static List<String> notAsked(Map<String, Optional<String>> inFiles) {
+        return inFiles.entrySet().stream()
+                .filter(each -> each.getValue().isEmpty())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 }

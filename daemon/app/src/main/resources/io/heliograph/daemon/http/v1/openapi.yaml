@@ -787,6 +787,23 @@ paths:
                 required: [name, notAsked]
                 additionalProperties: false
         default: { $ref: "#/components/responses/Problem" }
+  /v1/tokens/{name}/confirm:
+    parameters: [{ name: name, in: path, required: true, schema: { type: string } }]
+    post:
+      operationId: confirmToken
+      summary: Accept a token again that a restore has suspended
+      x-role: admin
+      responses:
+        "200":
+          description: All nodes accept it.
+          content:
+            application/json:
+              schema:
+                type: object
+                properties: { name: { type: string }, notAsked: { type: array, items: { type: string }, description: "Nodes that did not respond: another token of this name in their tokens files stays suspended." } }
+                required: [name, notAsked]
+                additionalProperties: false
+        default: { $ref: "#/components/responses/Problem" }
   /v1/epoch:
     get:
       operationId: getEpoch
@@ -1657,11 +1674,12 @@ components:
         role: { type: string }
         clusters: { type: array, items: { type: string } }
         inFile: { type: boolean, description: Whether only the tokens file of this node has it. }
+        suspended: { type: boolean, description: Whether it awaits its confirmation after a restore. }
         createdBy: { type: string }
         created: { type: string, format: date-time }
         expires: { type: [string, "null"], format: date-time }
         expired: { type: boolean }
-      required: [name, role, clusters, inFile]
+      required: [name, role, clusters, inFile, suspended]
       additionalProperties: false
     MembersChanged:
       type: object

@@ -15,6 +15,7 @@ import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Reparent.Kind;
 import io.heliograph.command.failover.Reparent.Phase;
 import io.heliograph.command.failover.Step;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.cli.Run;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -316,7 +317,9 @@ class AbortApiTest {
     void when_the_group_was_restored_then_the_status_says_how_the_pause_ends() {
         node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
 
-        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, List.of()));
+        node.state
+                .machine()
+                .restore(node.state.machine().snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
 
         assertThat(node.client.get("/v1/status").json().at("/pauses/0").asText())
                 .endsWith(

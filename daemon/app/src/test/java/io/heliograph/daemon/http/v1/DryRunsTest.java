@@ -8,6 +8,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.server.RequestOutcome;
@@ -231,7 +232,9 @@ class DryRunsTest {
         node.state.setMaster("orders", one.address().toString());
         node.monitor("orders", Monitoring.Kind.MYSQL, List.of(one.address(), two.address()));
         node.setPolicy(FailoverPolicy.asynchronous(5000, List.of()));
-        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, List.of()));
+        node.state
+                .machine()
+                .restore(node.state.machine().snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
 
         assertThat(effects("DELETE", "/v1/pause")).contains("restored from a snapshot", "1 cluster may fail over");
         assertThat(effects("PUT", "/v1/pause")).contains("would stay as it is");

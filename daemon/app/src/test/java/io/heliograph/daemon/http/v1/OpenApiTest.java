@@ -154,6 +154,7 @@ class OpenApiTest {
             call(node, "POST", "/v1/clusters/shop/rename", "{'alias':'orders'}", 200);
             call(node, "PUT", "/v1/kv/plain/key", "{'value':'2'}", 200);
             call(node, "POST", "/v1/tokens", "{'name':'ci','role':'write','clusters':['a*'],'expiresIn':'1d'}", 200);
+            call(node, "POST", "/v1/tokens/ci/confirm", "", 200);
             trio.dc3.log.close();
             for (String path : List.of(
                     "nodes",

@@ -9,6 +9,7 @@ import io.heliograph.core.auth.Role;
 import io.heliograph.core.auth.SecretHash;
 import io.heliograph.core.auth.Tokens;
 import io.heliograph.core.auth.Tokens.Token;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.testing.FreePorts;
@@ -28,6 +29,9 @@ class TokensApiTest {
 
     private static final Token ADMIN = new Token(Role.ADMIN, SecretHash.ofGenerated("secret"));
     private static final String ADMINS = "admin.secret";
+
+    /** Of {@code secret}, with a salt of 16 zeros: the first release has no time in its salts. */
+    private static final String UNDATED_HASH = "Nvy9xHmTeIEf42A_Mn_mJrYp_cY8CVjMfub84hg3Uss";
 
     private final AtomicReference<TestNode> started = new AtomicReference<>();
     private volatile Duration ahead = Duration.ZERO;
@@ -156,5 +160,59 @@ class TokensApiTest {
             assertThat(create("{" + wrong + "}").status()).as(wrong).isEqualTo(400);
         }
         assertThat(node.state.machine().state().tokens().byName()).isEmpty();
+    }
+
+    @Test
+    void when_the_group_is_restored_then_old_tokens_pass_only_health_checks_until_they_are_confirmed() {
+        String hook = create("{\"name\":\"hook\",\"role\":\"write\"}")
+                .json()
+                .path("token")
+                .asText();
+        assertThat(failover("orders", hook)).isEqualTo(200);
+        String hash = SecretHash.ofGenerated("new").toString();
+        AccessToken admin = new AccessToken("restore-1", "admin", List.of(), hash, "", System.currentTimeMillis(), 0);
+        node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, admin, List.of()));
+        node.delivery.open();
+        String fresh = "restore-1.new";
+
+        for (String token : List.of(hook, ADMINS)) {
+            assertThat(call("GET", "/v1/clusters", token, "").detail()).contains("heliograph token confirm");
+            assertThat(failover("users", token)).isEqualTo(401);
+            assertThat(call("POST", "/v1/tokens/admin/confirm", token, "").status())
+                    .isEqualTo(401);
+            assertThat(call("GET", "/health/master/orders/127.0.0.1:3306", token, "")
+                            .status())
+                    .isEqualTo(200);
+            assertThat(call("GET", "/health/replica/orders/127.0.0.1:3306", token, "")
+                            .status())
+                    .isEqualTo(404);
+        }
+        assertThat(call("GET", "/health/master/orders/127.0.0.1:3306", "hook.wrong", "")
+                        .status())
+                .isEqualTo(401);
+        assertThat(call("GET", "/v1/tokens", fresh, "").json().findValuesAsText("suspended"))
+                .containsExactly("true", "true", "false");
+        assertThat(call("DELETE", "/v1/tokens/restore-1", fresh, "").status())
+                .as("a suspended administrator cannot take over")
+                .isEqualTo(409);
+
+        assertThat(call("POST", "/v1/tokens/hook/confirm", fresh, "").status()).isEqualTo(200);
+        assertThat(failover("users", hook)).isEqualTo(200);
+        assertThat(failover("users", ADMINS)).isEqualTo(401);
+        assertThat(call("POST", "/v1/tokens/admin/confirm", fresh, "").status()).isEqualTo(200);
+        assertThat(failover("users", ADMINS)).isEqualTo(200);
+    }
+
+    @Test
+    void when_a_token_is_added_to_the_file_after_a_restore_then_it_needs_no_confirmation() {
+        node.state
+                .machine()
+                .restore(node.state.machine().snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
+        Token undated = new Token(Role.ADMIN, SecretHash.parse("sha256$AAAAAAAAAAAAAAAAAAAAAA$" + UNDATED_HASH));
+
+        node.tokensFile = new Tokens(Map.of("admin", ADMIN, "undated", undated), Map.of());
+
+        assertThat(call("GET", "/v1/tokens", ADMINS, "").status()).isEqualTo(200);
+        assertThat(call("GET", "/v1/tokens", "undated.secret", "").detail()).contains("is suspended");
     }
 }

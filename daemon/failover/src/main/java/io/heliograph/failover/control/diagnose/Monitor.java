@@ -471,7 +471,8 @@ public final class Monitor {
     }
 
     /**
-     * Commits at most one change, the first that applies: publish, blank the master's keys, record the known servers.
+     * Commits at most one change, the first that applies: publish, verify a restored master, blank the master's keys,
+     * record the known servers.
      */
     private void act(
             Progress progress,
@@ -490,6 +491,10 @@ public final class Monitor {
             } else if (!progress.proposedAt.plus(AGREEMENT_PERIOD).isAfter(round.sent())) {
                 publish(progress, proposal);
             }
+            return;
+        }
+        if (progress.awaitsVerification() && !isWithdrawn && isUndisputedAndWritable(progress, view)) {
+            verify(progress);
             return;
         }
         if (!isWithdrawn && !blankAfter.isZero()) {
@@ -512,6 +517,29 @@ public final class Monitor {
                 && KnownServers.mustRemember(known, before)) {
             remember(progress, known, false);
         }
+    }
+
+    /** A replaced master can be writable beside its successor, and so can an empty server at its address. */
+    private static boolean isUndisputedAndWritable(Progress progress, ClusterView view) {
+        HostPort master = progress.cluster.master().address();
+        return view.servers().containsKey(master)
+                && view.get(master).writable()
+                && progress.diagnosis.detection().condition() != Condition.DATA_CHANGED
+                && view.servers().keySet().stream()
+                        .noneMatch(other -> !other.equals(master)
+                                && view.get(other).writable()
+                                && !view.rootOf(other).equals(master));
+    }
+
+    private void verify(Progress progress) {
+        RegisteredCluster cluster = progress.cluster;
+        commit(
+                progress,
+                new Command.VerifyMaster(cluster.alias(), cluster.revision().value()),
+                () -> context.log(
+                        Level.INFO,
+                        "Restored master of " + cluster.alias() + " verified: "
+                                + cluster.master().address() + " is writable"));
     }
 
     private void publish(Progress progress, HostPort master) {

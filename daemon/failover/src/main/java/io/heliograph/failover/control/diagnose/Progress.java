@@ -135,8 +135,14 @@ final class Progress {
                 .anyMatch(ServerState::isInSetOrVanished);
     }
 
+    /** Whether the keys of a restored cluster wait for a probe of its master. */
+    boolean awaitsVerification() {
+        return context.state().clusters().isUnverified(cluster.alias());
+    }
+
     boolean isDue() {
         boolean isSettled = !isDifferent
+                && !awaitsVerification()
                 && !hasSemiSyncReplicaInMaintenance()
                 && diagnosis.isHealthy()
                 && cluster.roles().all(ServerState::isDiverged).isEmpty();

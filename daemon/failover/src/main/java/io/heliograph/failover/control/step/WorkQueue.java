@@ -187,7 +187,9 @@ public final class WorkQueue {
     /** Hooks, rebuilds and queries to other nodes have their own limits. */
     private static int loadOf(Call<?> call) {
         if (call instanceof Call.Probe
-                || (call instanceof Call.Commit commit && commit.command() instanceof Command.SetKnown)) {
+                || (call instanceof Call.Commit commit
+                        && (commit.command() instanceof Command.SetKnown
+                                || commit.command() instanceof Command.VerifyMaster))) {
             return 1;
         } else if (call instanceof Call.ReadLocked || call instanceof Call.Execute) {
             return 2;

@@ -202,4 +202,45 @@ class RestoreScenarioTest extends Scenario {
 
         expectKeysOf(db1);
     }
+
+    private boolean isUnverified() {
+        return sim.log.state().clusters().isUnverified("orders");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"dead", "read-only", "rival"})
+    void when_the_restored_master_is_not_the_only_writable_one_then_its_keys_wait_until_it_is(String fault) {
+        Setup setup = Setup.asynchronous(MARIADB, 3);
+        setup.isAutomatic = false;
+        start(setup);
+        byte[] backup = sim.log.backup();
+        if (fault.equals("rival")) {
+            last.stopReplication();
+            last.setWritable();
+        } else {
+            db1.kill();
+        }
+        if (fault.equals("read-only")) {
+            db1.restart(false);
+        }
+        sim.operator.restore(backup);
+
+        sim.expectAlways("the keys wait", 20_000, this::isUnverified);
+
+        switch (fault) {
+            case "rival" -> last.kill();
+            case "dead" -> restartWritable();
+            default -> sim.operator.run(Commands.makeWritable(db1.address()));
+        }
+        sim.expect("the master is verified", 15_000, () -> !isUnverified());
+    }
+
+    @Test
+    void when_the_restored_master_is_healthy_then_a_probe_verifies_it() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.restore(sim.log.backup());
+        assertThat(isUnverified()).isTrue();
+
+        sim.expect("the master is verified", 5_000, () -> !isUnverified());
+    }
 }

@@ -1,6 +1,8 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.Master;
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -8,6 +10,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +34,10 @@ public final class ClusterRegistry {
     private static final int DEFAULT_PORT = 3306;
     private static final String NAME = "name ";
     private static final String MASTER = "master ";
+    private static final String HOST = "host ";
+
+    /** The revision that first published the master of a cluster. */
+    private record TenureStart(long revision, String alias) {}
 
     private final NavigableMap<String, RegisteredCluster> byAlias = new ConcurrentSkipListMap<>();
     /** The same, unsorted: the controller looks a cluster up several times for each probe. */
@@ -40,7 +48,18 @@ public final class ClusterRegistry {
 
     private final NavigableMap<String, RegisteredCluster> toReconcile = new ConcurrentSkipListMap<>();
 
-    /** Name and master of each cluster, followed by its alias: searching tens of thousands takes too long. */
+    private final NavigableSet<TenureStart> tenureStarts = new ConcurrentSkipListSet<>(
+            Comparator.comparingLong(TenureStart::revision).thenComparing(TenureStart::alias));
+
+    private final NavigableMap<String, RegisteredCluster> withWarning = new ConcurrentSkipListMap<>();
+
+    /** Written by the state machine's thread only. */
+    private final AtomicInteger monitoredServers = new AtomicInteger();
+
+    /**
+     * The name, the master and the master's host names and IP addresses of each cluster, followed by its alias:
+     * searching tens of thousands takes too long.
+     */
     private final NavigableSet<String> addresses = new ConcurrentSkipListSet<>();
 
     /** Aliases of the clusters that monitor each server, sorted. Looked up for every database connection. */
@@ -133,10 +152,26 @@ public final class ClusterRegistry {
     }
 
     private Stream<String> aliasesAt(String role, HostPort address) {
-        String key = key(role, address, "");
-        return addresses.tailSet(key).stream()
-                .takeWhile(found -> found.startsWith(key))
-                .map(found -> found.substring(key.length()));
+        return aliasesWith(key(role, address, ""));
+    }
+
+    private Stream<String> aliasesWith(String start) {
+        return addresses.subSet(start, start + Character.MAX_VALUE).stream()
+                .map(found -> found.substring(found.lastIndexOf(' ') + 1));
+    }
+
+    /** Returns the clusters whose master has this host name, in any spelling, or is published with this IP address. */
+    public Stream<RegisteredCluster> withMasterOn(String host) {
+        return aliasesWith(hostKey(host)).flatMap(alias -> get(alias).stream());
+    }
+
+    /** As {@link #withMasterOn(String)}, but only those whose master has this port. */
+    public Stream<RegisteredCluster> withMasterOn(String host, int port) {
+        return aliasesWith(hostKey(host) + port + " ").flatMap(alias -> get(alias).stream());
+    }
+
+    private static String hostKey(String host) {
+        return HOST + (host.endsWith(".") ? host.substring(0, host.length() - 1) : host).toLowerCase(Locale.ROOT) + " ";
     }
 
     private static String key(String role, HostPort address, String alias) {
@@ -146,6 +181,33 @@ public final class ClusterRegistry {
     /** Returns all clusters, sorted by alias; a live view. */
     public Collection<RegisteredCluster> all() {
         return byAlias.values();
+    }
+
+    /** As {@link #all}, but only the clusters after this alias. */
+    public Collection<RegisteredCluster> after(String alias) {
+        return byAlias.tailMap(alias, false).values();
+    }
+
+    /** As {@link #all}, but only the clusters with a rejected publish, or whose master has no IP address. */
+    public Collection<RegisteredCluster> withWarning() {
+        return withWarning.values();
+    }
+
+    /** Returns the aliases of the clusters whose {@link Tenure#since} is newer than this revision. */
+    public Stream<String> withMasterNewerThan(Revision revision) {
+        return tenureStarts.tailSet(new TenureStart(revision.value() + 1, "")).stream()
+                .map(TenureStart::alias);
+    }
+
+    /** Returns the newest {@link Tenure#since} that is older than this revision; 0 for none. */
+    public long lastNewMasterBefore(long revision) {
+        TenureStart last = tenureStarts.lower(new TenureStart(revision, ""));
+        return last == null ? 0 : last.revision;
+    }
+
+    /** Returns the number of monitored servers. A server of two clusters counts twice. */
+    public int monitoredServers() {
+        return monitoredServers.get();
     }
 
     /** As {@link #all}, but only the clusters that are monitored. */
@@ -239,14 +301,25 @@ public final class ClusterRegistry {
     }
 
     private static List<String> addressesOf(@Nullable RegisteredCluster cluster) {
-        return cluster == null
-                ? List.of()
-                : List.of(
-                        key(NAME, cluster.name(), cluster.alias()),
-                        key(MASTER, cluster.master().address(), cluster.alias()));
+        if (cluster == null) {
+            return List.of();
+        }
+        Master master = cluster.master();
+        return Stream.concat(
+                        Stream.of(
+                                key(NAME, cluster.name(), cluster.alias()),
+                                key(MASTER, master.address(), cluster.alias())),
+                        Stream.of(master.address().host(), master.ipv4(), master.ipv6())
+                                .filter(host -> !host.isEmpty())
+                                .map(host -> hostKey(host) + master.address().port() + " " + cluster.alias()))
+                .toList();
     }
 
-    /** Updates the hash and the indexes by address. */
+    private static TenureStart startOf(RegisteredCluster cluster) {
+        return new TenureStart(cluster.tenure().since().value(), cluster.alias());
+    }
+
+    /** Updates the hash and the indexes by address and by tenure. */
     private void updateIndexes(String alias, @Nullable RegisteredCluster before, @Nullable RegisteredCluster after) {
         List<String> current = addressesOf(after);
         addresses.addAll(current);
@@ -257,6 +330,13 @@ public final class ClusterRegistry {
         hashes.compute(alias, (unused, old) -> after == null ? null : Snapshot.hash(after));
         hash += hashes.getOrDefault(alias, 0L);
         updateServerIndex(alias, serversOf(before), serversOf(after));
+        monitoredServers.addAndGet(serversOf(after).size() - serversOf(before).size());
+        if (after != null) {
+            tenureStarts.add(startOf(after));
+        }
+        if (before != null && (after == null || !startOf(before).equals(startOf(after)))) {
+            tenureStarts.remove(startOf(before));
+        }
     }
 
     void put(RegisteredCluster cluster) {
@@ -267,6 +347,9 @@ public final class ClusterRegistry {
         waiting.remove(cluster.alias());
         putIf(cluster.monitoring().isPresent(), monitored, cluster);
         putIf(cluster.needsReconciling(), toReconcile, cluster);
+        boolean hasNoIp =
+                cluster.master().ipv4().isEmpty() && cluster.master().ipv6().isEmpty();
+        putIf(hasNoIp || cluster.tenure().rejected() != null, withWarning, cluster);
         if (cluster.monitoring().isEmpty()) {
             markVerified(cluster.alias());
         }
@@ -289,5 +372,6 @@ public final class ClusterRegistry {
         waiting.remove(alias);
         monitored.remove(alias);
         toReconcile.remove(alias);
+        withWarning.remove(alias);
     }
 }

@@ -4,6 +4,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,8 @@ public final class DesiredState {
             new TreeSet<>(Comparator.comparing(WriteSet::revision).thenComparing(WriteSet::head));
 
     private final AtomicLong characters = new AtomicLong();
+    private final AtomicInteger withoutDeletions = new AtomicInteger();
+    private final RecentChanges changes = new RecentChanges();
     /** The sum of the hashes of all write sets. Guarded by the lock of the state machine. */
     private long hash;
 
@@ -78,6 +82,11 @@ public final class DesiredState {
     /** Whether the write set with this head sets or deletes a cluster's replica list. */
     public boolean isReplicaList(String head) {
         return replicaLists.contains(head);
+    }
+
+    /** Returns the heads for which {@link #isReplicaList} is true, sorted; a live view. */
+    public Set<String> replicaListHeads() {
+        return Collections.unmodifiableSet(replicaLists);
     }
 
     /** Returns the published list of a cluster's replicas; empty if it has none, or none yet. */
@@ -133,6 +142,16 @@ public final class DesiredState {
         return characters.get();
     }
 
+    /** Returns the number of write sets that are no deletions. */
+    public int sizeWithoutDeletions() {
+        return withoutDeletions.get();
+    }
+
+    /** A head is listed after its write set has changed, and before {@link ReplicatedState#lastIndex} includes that. */
+    public RecentChanges changes() {
+        return changes;
+    }
+
     /** Changes with any write set. */
     long hash() {
         return hash;
@@ -147,11 +166,19 @@ public final class DesiredState {
     private void entered(WriteSet set) {
         characters.addAndGet(charactersOf(set));
         hash += Snapshot.hash(set);
+        withoutDeletions.addAndGet(set.isDeletion() ? 0 : 1);
+        changes.add(set.head());
     }
 
     private void left(WriteSet set) {
         characters.addAndGet(-charactersOf(set));
         hash -= Snapshot.hash(set);
+        withoutDeletions.addAndGet(set.isDeletion() ? 0 : -1);
+    }
+
+    /** Returns the write set of the registered cluster with this alias. */
+    public Optional<WriteSet> ofCluster(String alias) {
+        return clusters.get(alias).flatMap(cluster -> get(cluster.head()));
     }
 
     /** Returns the write set with this head, even if it is a deletion. */
@@ -177,6 +204,11 @@ public final class DesiredState {
     /** Returns all write sets including deletions, sorted by head; a live view. */
     public Collection<WriteSet> all() {
         return sets.values();
+    }
+
+    /** Returns the write sets whose heads are below this path, including deletions; a live view. */
+    public Collection<WriteSet> withHeadsBelow(String path) {
+        return sets.subMap(path + "/", path + "/" + Character.MAX_VALUE).values();
     }
 
     /** Returns the number of write sets, including deletions. */

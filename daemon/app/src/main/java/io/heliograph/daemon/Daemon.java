@@ -266,7 +266,8 @@ public final class Daemon implements AutoCloseable {
                         () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
                 .start();
         if (!receivers.isEmpty()) {
-            parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(health::cached, writes)))
+            parts.add(new PeriodicTask(
+                            "notifier", Notifier.PAUSE, () -> notifier.round(health::cachedProblems, writes)))
                     .start();
         }
         DisputedMasters disputes =

@@ -56,7 +56,7 @@ public record SettingsPatch(
         return Boolean.FALSE.equals(monitor);
     }
 
-    List<HostPort> added() {
+    public List<HostPort> added() {
         return requireNonNullElse(addServers, List.of());
     }
 

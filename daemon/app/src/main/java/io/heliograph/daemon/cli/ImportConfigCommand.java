@@ -13,7 +13,10 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.orchestrator.OrchestratorImport;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -40,6 +43,8 @@ import picocli.CommandLine.Parameters;
             "heliograph import-config --orchestrator http://orchestrator:3000 --to clusters.yaml"
         })
 final class ImportConfigCommand extends CliCommand {
+
+    private static final int MAX_BYTES = 1 << 20;
 
     @Parameters(
             paramLabel = "FILE",
@@ -130,8 +135,16 @@ final class ImportConfigCommand extends CliCommand {
     }
 
     private static String read(Path file) {
-        try {
-            return Files.readString(file).replaceFirst("^\uFEFF", "");
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
+            if (bytes.length > MAX_BYTES) {
+                throw CliException.usage(file + ": is larger than 1 MiB, and so not orchestrator's configuration");
+            }
+            return StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(ByteBuffer.wrap(bytes))
+                    .toString()
+                    .replaceFirst("^\uFEFF", "");
         } catch (NoSuchFileException e) {
             throw CliException.usage(file + ": there is no such file");
         } catch (CharacterCodingException e) {

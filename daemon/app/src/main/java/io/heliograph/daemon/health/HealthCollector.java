@@ -17,6 +17,7 @@ import io.heliograph.core.group.QueryFormat;
 import io.heliograph.failover.explain.Commands;
 import io.heliograph.failover.explain.ReadinessText;
 import io.heliograph.failover.runtime.LiveController;
+import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.KnownStores;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -142,6 +143,23 @@ public final class HealthCollector {
         return judge(latest);
     }
 
+    /** Has the problems of {@link #cached}, but omits the clusters that cannot have one, which may be thousands. */
+    public Health cachedProblems() {
+        Survey survey = latest;
+        ClusterRegistry clusters = node.machine().state().clusters();
+        return judge(
+                survey,
+                Stream.of(
+                                clusters.monitored().stream().map(RegisteredCluster::alias),
+                                clusters.withWarning().stream().map(RegisteredCluster::alias),
+                                survey.holds.keySet().stream(),
+                                survey.masters.possiblyOld(clusters))
+                        .flatMap(aliases -> aliases)
+                        .distinct()
+                        .sorted()
+                        .flatMap(alias -> clusters.get(alias).stream()));
+    }
+
     /** Judges one cluster as {@link #cached} does. */
     public ClusterReport report(RegisteredCluster cluster) {
         return report(cluster, latest);
@@ -157,14 +175,16 @@ public final class HealthCollector {
                         ClusterReport.holdAfterRestore(cluster, node.machine().state())));
     }
 
-    /** Leaves the clusters out until this node has caught up, because its state may be stale. */
     private Health judge(Survey survey) {
+        return judge(survey, node.machine().state().clusters().all().stream());
+    }
+
+    /** Leaves the clusters out until this node has caught up, because its state may be stale. */
+    private Health judge(Survey survey, Stream<RegisteredCluster> clusters) {
         return Health.of(
                 survey.nodes,
                 node.caughtUp().getAsBoolean()
-                        ? node.machine().state().clusters().all().stream()
-                                .map(cluster -> report(cluster, survey))
-                                .toList()
+                        ? clusters.map(cluster -> report(cluster, survey)).toList()
                         : List.of());
     }
 
@@ -219,8 +239,8 @@ public final class HealthCollector {
         ReplicatedState state = node.machine().state();
         // read first, so that it includes no change that the lists of unconfirmed masters have yet to see
         Revision applied = state.lastRevision();
-        NodeHealth.Backlogs backlogs = new NodeHealth.Backlogs(
-                applied, node.delivery().unconfirmed(state.clusters().all()));
+        NodeHealth.Backlogs backlogs =
+                new NodeHealth.Backlogs(applied, node.delivery().unconfirmed(state.clusters()));
         return new Response(
                 ownStatus(request.omitsDigest ? "" : node.machine().digest()),
                 ownConditions(List.of()),

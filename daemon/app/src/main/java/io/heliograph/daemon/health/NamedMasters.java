@@ -8,6 +8,7 @@ import io.heliograph.core.delivery.UnconfirmedMaster;
 import io.heliograph.core.delivery.UnconfirmedMaster.Progress;
 import io.heliograph.daemon.health.NamedMaster.Evidence;
 import io.heliograph.daemon.health.NamedMaster.State;
+import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
@@ -70,6 +71,11 @@ final class NamedMasters {
             MemberStatus.@Nullable Store status,
             Revision applied,
             Map<String, UnconfirmedMaster> unconfirmed) {
+
+        /** The log has no record of a node's internal store. */
+        boolean isUnknown() {
+            return status == null && store.name().equals(Configuration.INTERNAL_STORE);
+        }
 
         /** The newest revision of the cluster that the store is known to have accepted. */
         Revision held(String alias) {
@@ -147,6 +153,20 @@ final class NamedMasters {
         return named;
     }
 
+    /** Includes the alias of each cluster for which {@link #of} can return an old master; some appear repeatedly. */
+    Stream<String> possiblyOld(ClusterRegistry clusters) {
+        return writers.values().stream()
+                .flatMap(stores -> stores.values().stream())
+                .flatMap(List::stream)
+                .filter(writer -> !writer.isUnknown())
+                .flatMap(writer -> Stream.of(
+                        writer.unconfirmed.keySet().stream(),
+                        writer.store.lapses().keySet().stream(),
+                        clusters.withMasterNewerThan(
+                                Collections.max(List.of(writer.applied, writer.store.confirmed())))))
+                .flatMap(aliases -> aliases);
+    }
+
     /** What one writer has read from the store outweighs what another one has written. */
     private static NamedMaster combine(List<NamedMaster> ofWriters) {
         return ofWriters.stream()
@@ -193,9 +213,7 @@ final class NamedMasters {
                     || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
 
             boolean isAhead = !cutoff.isCurrent && held.isNewerThan(state.lastRevision());
-            if (isAhead
-                    || disputed.contains(cluster.alias())
-                    || (status == null && writer.store.name().equals(Configuration.INTERNAL_STORE))) {
+            if (isAhead || disputed.contains(cluster.alias()) || writer.isUnknown()) {
                 return named(State.UNKNOWN, null, Evidence.UNKNOWN, null);
             } else if (master.equals(read) && evidenceOfRead == Evidence.READ) {
                 return named(State.CURRENT, master, evidenceOfRead, null);

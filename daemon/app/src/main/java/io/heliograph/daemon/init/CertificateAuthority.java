@@ -2,6 +2,7 @@ package io.heliograph.daemon.init;
 
 import io.heliograph.core.config.SecretFileWriter;
 import io.heliograph.kv.Pem;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -42,6 +43,8 @@ import org.bouncycastle.util.IPAddress;
 final class CertificateAuthority {
 
     /** The file's mode protects the key: a password beside it would add nothing, but the format requires one. */
+    private static final int MAX_FILE_BYTES = 1 << 20;
+
     private static final char[] PASSWORD = "heliograph".toCharArray();
 
     private static final String ALIAS = "ca";
@@ -72,7 +75,7 @@ final class CertificateAuthority {
         }
         try (InputStream in = Files.newInputStream(file)) {
             KeyStore store = KeyStore.getInstance("PKCS12");
-            store.load(in, PASSWORD);
+            store.load(new ByteArrayInputStream(in.readNBytes(MAX_FILE_BYTES)), PASSWORD);
             if (store.getKey(ALIAS, PASSWORD) instanceof PrivateKey key
                     && store.getCertificate(ALIAS) instanceof X509Certificate certificate) {
                 return new CertificateAuthority(key, certificate);

@@ -21,6 +21,7 @@ import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.RaftStateMachine;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import io.heliograph.raft.atomix.OfflineRaftDirectory.LogState;
+import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -217,7 +218,8 @@ public final class Recovery {
                 throw new IOException(raft + " holds a log of its own; move "
                         + configuration.node().dataDir() + " away first, or restore from that log (--survivor)");
             }
-            return OfflineRaftDirectory.inspect(Files.readAllBytes(file), new StateMachineAdapter(recovery.machine));
+            return OfflineRaftDirectory.inspect(
+                    SnapshotEnvelope.readSaved(file), new StateMachineAdapter(recovery.machine));
         });
     }
 
@@ -231,7 +233,7 @@ public final class Recovery {
         StateMachine machine = new StateMachine(groupName, new StateListener() {});
         try {
             LogState position =
-                    OfflineRaftDirectory.inspect(Files.readAllBytes(file), new StateMachineAdapter(machine));
+                    OfflineRaftDirectory.inspect(SnapshotEnvelope.readSaved(file), new StateMachineAdapter(machine));
             ReplicatedState state = machine.state();
             return new Contents(
                     position.index(),

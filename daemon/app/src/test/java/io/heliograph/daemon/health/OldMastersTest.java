@@ -82,6 +82,9 @@ class OldMastersTest {
                 .extracting(each -> each.severity() + " " + each.subject() + " "
                         + each.condition().kind().text())
                 .containsExactly(expected));
+        assertThat(trio.dc1.health.cachedProblems().problems())
+                .as("for the notifications")
+                .isEqualTo(trio.dc1.health.cached().problems());
     }
 
     private static String inDc3(ClusterReport cluster) {

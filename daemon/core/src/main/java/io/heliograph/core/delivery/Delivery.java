@@ -2,8 +2,8 @@ package io.heliograph.core.delivery;
 
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.layout.KeyLayout;
+import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.DesiredState;
-import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
@@ -340,14 +340,10 @@ public final class Delivery implements AutoCloseable {
         return worker == null ? Map.of() : worker.unpublishable(limit);
     }
 
-    /** By store, those of the clusters whose newest write set it is not known to hold. */
-    public Map<String, List<UnconfirmedMaster>> unconfirmed(Collection<RegisteredCluster> clusters) {
+    /** By store, the clusters whose newest write set it is not known to hold. */
+    public Map<String, List<UnconfirmedMaster>> unconfirmed(ClusterRegistry clusters) {
         Map<String, List<UnconfirmedMaster>> found = new LinkedHashMap<>();
-        workers.forEach((name, worker) -> found.put(
-                name,
-                clusters.stream()
-                        .flatMap(cluster -> worker.unconfirmed(cluster).stream())
-                        .toList()));
+        workers.forEach((name, worker) -> found.put(name, worker.unconfirmed(clusters)));
         return found;
     }
 

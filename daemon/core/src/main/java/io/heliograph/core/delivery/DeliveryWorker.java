@@ -4,6 +4,7 @@ import static com.google.common.collect.Comparators.max;
 
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.layout.KeyLayout;
+import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Owner;
@@ -85,6 +86,7 @@ final class DeliveryWorker {
     /** Everything known about each head in this store. */
     private final Map<String, HeadState> heads = new ConcurrentHashMap<>();
 
+    private final UnsettledHeads unsettled;
     private final Backlog backlog;
     private final Backoff backoff;
     private final PoisonWriteDetector poison = new PoisonWriteDetector(BATCH);
@@ -131,7 +133,8 @@ final class DeliveryWorker {
         this.backlog = new Backlog(heads, head -> store.desired().get().isReplicaList(head), clock);
         this.backoff = new Backoff(random);
         this.health = new StoreHealth(store.name(), heads.values());
-        this.drift = new DriftCheck(store, drift, heads, metrics, clock, random);
+        this.unsettled = new UnsettledHeads(store.desired(), heads);
+        this.drift = new DriftCheck(store, drift, heads, unsettled, metrics, clock, random);
         this.heartbeat = new Heartbeat(store.adapter(), clock);
         this.clock = clock;
         this.lists = new ReplicaListWriter(this, backlog, health, metrics, clock);
@@ -357,6 +360,7 @@ final class DeliveryWorker {
                 head.delivered = null;
                 head.needsRepair = true;
             });
+            unsettled.invalidate();
         }
     }
 
@@ -377,7 +381,11 @@ final class DeliveryWorker {
     }
 
     private void deliverAgain(Collection<HeadState> again) {
+        if (again.isEmpty()) {
+            return;
+        }
         again.forEach(head -> head.delivered = null);
+        unsettled.invalidate();
         backlog.add(again.stream().map(head -> head.name).toList());
     }
 
@@ -441,6 +449,7 @@ final class DeliveryWorker {
             head.delivered = null;
             head.needsRepair = true;
             head.isSuspended = false;
+            unsettled.invalidate();
         }
         return false;
     }
@@ -614,6 +623,7 @@ final class DeliveryWorker {
         head.delivered = write.set.revision();
         head.listProblem = null;
         head.settle();
+        drift.delivered(write.set);
         backlog.remove(head);
         addIfPending(head.name);
     }
@@ -652,9 +662,10 @@ final class DeliveryWorker {
         }
     }
 
-    private Stream<WriteSet> withoutReplicaLists() {
-        DesiredState now = desiredState();
-        return now.all().stream().filter(set -> !now.isReplicaList(set.head()));
+    private Stream<WriteSet> pendingOf(UnsettledHeads.Summary summary) {
+        return summary.heads().stream()
+                .flatMap(name -> desiredState().get(name).stream())
+                .filter(set -> !isHeld(set.head(), set.revision()));
     }
 
     private DesiredState desiredState() {
@@ -684,7 +695,10 @@ final class DeliveryWorker {
     }
 
     Optional<ActiveCondition> replicaListWarning() {
-        return lists.warning(heads.values());
+        return lists.warning(desiredState().replicaListHeads().stream()
+                .map(heads::get)
+                .filter(Objects::nonNull)
+                .toList());
     }
 
     boolean isDown() {
@@ -693,8 +707,7 @@ final class DeliveryWorker {
 
     /** Heads whose newest write set the store is not known to hold, up to {@code limit}. */
     List<PendingHead> pending(int limit) {
-        return withoutReplicaLists()
-                .filter(set -> !isHeld(set.head(), set.revision()))
+        return pendingOf(unsettled.summary())
                 .limit(limit)
                 .map(set -> new PendingHead(set.head(), set.revision(), delivered(heads.get(set.head()))))
                 .toList();
@@ -703,7 +716,7 @@ final class DeliveryWorker {
     /** By head, why the store cannot publish some masters; up to {@code limit}. */
     Map<String, Unpublishable> unpublishable(int limit) {
         Map<String, Unpublishable> found = new TreeMap<>();
-        for (HeadState head : heads.values()) {
+        for (HeadState head : unsettled.states()) {
             Unpublishable problem = head.unpublishable;
             if (problem != null && found.size() < limit) {
                 found.put(head.name, problem);
@@ -712,8 +725,14 @@ final class DeliveryWorker {
         return found;
     }
 
-    /** Empty if the store holds the newest write set of the cluster. */
-    Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
+    /** The clusters whose newest write set the store is not known to hold. */
+    List<UnconfirmedMaster> unconfirmed(ClusterRegistry clusters) {
+        return unsettled.summary().heads().stream()
+                .flatMap(name -> clusters.ofHead(name).flatMap(this::unconfirmed).stream())
+                .toList();
+    }
+
+    private Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
         String name = cluster.head();
         HeadState head = Objects.requireNonNullElseGet(heads.get(name), () -> new HeadState(name));
         // drift is not reported while its first repair is under way
@@ -753,18 +772,12 @@ final class DeliveryWorker {
     }
 
     StoreStatus status() {
-        Revision newest = Revision.NONE;
-        int pending = 0;
-        for (WriteSet set : withoutReplicaLists().toList()) {
-            newest = max(newest, set.revision());
-            pending += isHeld(set.head(), set.revision()) ? 0 : 1;
-        }
-        Revision delivered = Revision.NONE;
-        int drifted = 0;
-        for (HeadState head : heads.values()) {
-            delivered = head.isReplicaList ? delivered : max(delivered, delivered(head));
-            drifted += head.drift == null || head.isReplicaList ? 0 : 1;
-        }
+        UnsettledHeads.Summary summary = unsettled.summary();
+        int pending = (int) pendingOf(summary).count();
+        int drifted = (int) summary.heads().stream()
+                .map(heads::get)
+                .filter(head -> head != null && head.drift != null)
+                .count();
         String error = Stream.of(
                         health.lastError(),
                         isStandbyActive ? "" : store.quorum().problem(),
@@ -778,8 +791,8 @@ final class DeliveryWorker {
                 store.name(),
                 store.type(),
                 health.state(),
-                newest,
-                delivered,
+                summary.newest(),
+                summary.delivered(),
                 pending,
                 pending == 0 ? 0 : backlog.lagMillis(),
                 drifted,

@@ -86,6 +86,7 @@ final class DriftCheck {
     private final StoreWithLayout store;
     private final DriftSettings settings;
     private final Map<String, HeadState> heads;
+    private final UnsettledHeads unsettled;
     private final DeliveryMetrics metrics;
     private final InstantSource clock;
     private final RandomGenerator random;
@@ -101,8 +102,8 @@ final class DriftCheck {
     /** The paths that the last full scan has watched. */
     private volatile Set<String> watched = Set.of();
 
-    /** Number of delivered write sets when {@link #watched} was last compared with them. */
-    private int watchedWriteSets;
+    /** Whether a key outside {@link #watched} was delivered since that was last compared with all write sets. */
+    private boolean hasUnwatchedKey;
 
     /** Why the watch keeps failing; empty if it works. */
     private volatile String watchProblem = "";
@@ -120,12 +121,14 @@ final class DriftCheck {
             StoreWithLayout store,
             DriftSettings settings,
             Map<String, HeadState> heads,
+            UnsettledHeads unsettled,
             DeliveryMetrics metrics,
             InstantSource clock,
             RandomGenerator random) {
         this.store = store;
         this.settings = settings;
         this.heads = heads;
+        this.unsettled = unsettled;
         this.metrics = metrics;
         this.clock = clock;
         this.random = random;
@@ -182,31 +185,40 @@ final class DriftCheck {
         runWithin(RETRY);
     }
 
+    /** Records that the store has accepted this write set. */
+    void delivered(WriteSet set) {
+        hasUnwatchedKey = hasUnwatchedKey
+                || store.arranged(set).stream()
+                        .flatMap(arranged -> arranged.keys().stream())
+                        .anyMatch(key ->
+                                watched.stream().noneMatch(path -> path.isEmpty() || key.startsWith(path + "/")));
+    }
+
     /** Whether write sets were delivered outside the watched paths. A full scan then replaces the watch. */
     private boolean needsOtherWatch() {
-        List<WriteSet> delivered = delivered().toList();
-        if (delivered.size() == watchedWriteSets) {
+        if (!hasUnwatchedKey) {
             return false;
         }
-        watchedWriteSets = delivered.size();
-        return !watched.containsAll(pathsToWatch(
-                delivered.stream().flatMap(set -> store.arranged(set).stream()).toList()));
+        hasUnwatchedKey = false;
+        return !watched.containsAll(pathsToWatch(delivered(store.desired().get().all())
+                .flatMap(set -> store.arranged(set).stream())
+                .toList()));
     }
 
     private void start(boolean isIdle) {
-        List<WriteSet> delivered = delivered().toList();
+        List<WriteSet> delivered = delivered(store.desired().get().all()).toList();
         if (delivered.isEmpty() && !isIdle) {
             // The next delivery shows whether the store responds
             return;
         }
         changedKeys.clear();
-        watchedWriteSets = delivered.size();
+        hasUnwatchedKey = false;
         start(false, delivered);
     }
 
-    /** The write sets that the store is known to hold, without those of removed clusters. */
-    private Stream<WriteSet> delivered() {
-        return store.desired().get().all().stream().filter(set -> {
+    /** Those write sets that the store is known to hold, without those of removed clusters. */
+    private Stream<WriteSet> delivered(Collection<WriteSet> sets) {
+        return sets.stream().filter(set -> {
             HeadState head = heads.get(set.head());
             return head != null && !head.isSuspended && head.holds(set.revision()) && !store.isOfRemovedCluster(set);
         });
@@ -215,7 +227,7 @@ final class DriftCheck {
     private void startPartial() {
         Set<String> keys = Set.copyOf(changedKeys);
         changedKeys.removeAll(keys);
-        List<WriteSet> delivered = delivered()
+        List<WriteSet> delivered = delivered(possiblyAffectedBy(keys))
                 .filter(set -> store.arranged(set).stream()
                         .flatMap(arranged -> arranged.keys().stream())
                         .anyMatch(key -> keys.contains("") || !Collections.disjoint(keys, Fences.possibleHeads(key))))
@@ -227,8 +239,34 @@ final class DriftCheck {
         }
     }
 
+    /**
+     * The write sets to search for changed keys. Each publish causes watch events, so the keys of a master must not
+     * need a search through all of them.
+     */
+    private Collection<WriteSet> possiblyAffectedBy(Set<String> keys) {
+        DesiredState desired = store.desired().get();
+        Map<String, WriteSet> found = new TreeMap<>();
+        for (String key : keys) {
+            List<WriteSet> masters = Stream.of(key.split("/", -1))
+                    .flatMap(segment -> desired.ofCluster(segment).stream())
+                    .filter(set -> store.arranged(set)
+                            .filter(arranged -> arranged.keys().contains(key))
+                            .isPresent())
+                    .toList();
+            if (masters.isEmpty()) {
+                return desired.all();
+            }
+            Stream.concat(masters.stream(), desired.withHeadsBelow(key).stream())
+                    .forEach(set -> found.put(set.head(), set));
+        }
+        return found.values();
+    }
+
     private void start(boolean isPartial, List<WriteSet> delivered) {
-        heads.values().forEach(head -> head.isSettledSinceScan = false);
+        delivered.stream()
+                .map(set -> heads.get(set.head()))
+                .filter(Objects::nonNull)
+                .forEach(head -> head.isSettledSinceScan = false);
         running = new RunningScan(
                 isPartial,
                 delivered,
@@ -259,7 +297,7 @@ final class DriftCheck {
     private Map<String, String> readRejected() {
         DesiredState desired = store.desired().get();
         Map<String, String> headsByKey = new HashMap<>();
-        heads.values().stream()
+        unsettled.states().stream()
                 .filter(head -> head.rejection != null && desired.isOfCluster(head.name))
                 .limit(MAX_REJECTED_READS)
                 .forEach(head -> desired.get(head.name)
@@ -332,8 +370,9 @@ final class DriftCheck {
     }
 
     private ScanReport evaluate(RunningScan scan, ScanResult result) {
-        heads.values().stream()
-                .filter(head -> result.rejected.containsKey(head.name))
+        result.rejected.keySet().stream()
+                .map(heads::get)
+                .filter(Objects::nonNull)
                 .forEach(head -> head.storedValue = result.rejected.get(head.name));
         if (!result.problem.isEmpty()) {
             if (problem.isEmpty()) {
@@ -434,6 +473,9 @@ final class DriftCheck {
                 head.storedValue = now == null ? null : now.headValue().orElse(null);
             }
         });
+        if (!drift.isEmpty()) {
+            unsettled.invalidate();
+        }
         if (added.isEmpty()) {
             return;
         }

@@ -138,6 +138,9 @@ final class StoreHealth {
 
     /** The newest revision that fences a write of this group; none if the store is not fenced. */
     Revision fencedBy() {
+        if (fenced.get() == 0) {
+            return Revision.NONE;
+        }
         return heads.stream()
                 .map(head -> head.fencedBy)
                 .filter(Objects::nonNull)

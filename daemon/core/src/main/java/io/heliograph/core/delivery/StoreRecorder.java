@@ -153,13 +153,12 @@ public final class StoreRecorder {
         NavigableSet<Long> changes = new TreeSet<>();
         Map<String, Lapse> lapses = new HashMap<>();
         int room = MAX_LAPSES - recorded.lapses().size();
-        for (RegisteredCluster cluster : now.clusters().all()) {
-            Revision since = cluster.tenure().since();
-            changes.add(since.value());
-            UnconfirmedMaster pending = worker.unconfirmed(cluster).orElse(null);
-            if (pending == null || pending.progress() == UnconfirmedMaster.Progress.UNPUBLISHABLE) {
+        for (UnconfirmedMaster pending : worker.unconfirmed(now.clusters())) {
+            RegisteredCluster cluster = now.clusters().get(pending.alias()).orElse(null);
+            if (cluster == null || pending.progress() == UnconfirmedMaster.Progress.UNPUBLISHABLE) {
                 continue;
             }
+            Revision since = cluster.tenure().since();
             Revision held = Collections.max(List.of(pending.held(), recorded.held(cluster.alias())));
             Lapse earlier = recorded.lapses().get(cluster.alias());
             if (earlier != null) {
@@ -174,6 +173,7 @@ public final class StoreRecorder {
                 changes.add(held.value());
             }
         }
+        changes.add(now.clusters().lastNewMasterBefore(firstMissed));
         long confirmed = Objects.requireNonNullElse(changes.lower(firstMissed), 0L);
         return describe(worker)
                 .withConfirmed(

@@ -20,7 +20,8 @@ public final class AddressRefresher {
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
     private final WriteService writes;
-    private int next;
+    /** The last alias of the previous round; empty to start again. */
+    private String last = "";
 
     public AddressRefresher(ReplicatedLog log, Supplier<ReplicatedState> state, WriteService writes) {
         this.log = log;
@@ -32,11 +33,11 @@ public final class AddressRefresher {
         if (!log.status().hasQuorum()) {
             return;
         }
-        List<String> aliases = state.get().clusters().all().stream()
+        List<String> aliases = state.get().clusters().after(last).stream()
+                .limit(PER_ROUND + 1L)
                 .map(RegisteredCluster::alias)
                 .toList();
-        int from = next < aliases.size() ? next : 0;
-        next = Math.min(from + PER_ROUND, aliases.size());
-        writes.refreshAddresses(aliases.subList(from, next));
+        last = aliases.size() > PER_ROUND ? aliases.get(PER_ROUND - 1) : "";
+        writes.refreshAddresses(aliases.subList(0, Math.min(PER_ROUND, aliases.size())));
     }
 }

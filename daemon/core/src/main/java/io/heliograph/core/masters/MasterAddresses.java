@@ -166,7 +166,7 @@ final class MasterAddresses {
                 .allMatch(host -> HostLocal.isExplicit(host)
                         ? host.equals(own.getOrDefault(host, NONE).ipv4())
                         : !own.getOrDefault(host, NONE).routable().ipv4().isEmpty());
-        Map<String, ResolvedAddresses> known = resolvesAllToIpv4 ? Map.of() : knownAddresses();
+        Map<String, ResolvedAddresses> known = resolvesAllToIpv4 ? Map.of() : knownAddresses(hosts(masters.stream()));
         int needed = purpose == Purpose.REQUEST ? 1 : Math.min(2, log.members().size());
         Map<String, Set<String>> warnings = new TreeMap<>();
         List<Master> resolved = new ArrayList<>();
@@ -261,10 +261,12 @@ final class MasterAddresses {
         resolvedBefore.put(host, addresses);
     }
 
-    /** The newest published addresses of all masters, and what this node has resolved for earlier ones. */
-    private Map<String, ResolvedAddresses> knownAddresses() {
-        Map<String, ResolvedAddresses> known = new HashMap<>(resolvedBefore);
-        state.get().clusters().all().stream()
+    /** The newest published addresses of the masters on these hosts, or else what this node has resolved for earlier ones. */
+    private Map<String, ResolvedAddresses> knownAddresses(Set<String> hosts) {
+        Map<String, ResolvedAddresses> known = new HashMap<>();
+        hosts.forEach(host -> known.put(host, resolvedBefore.getOrDefault(host, NONE)));
+        hosts.stream()
+                .flatMap(state.get().clusters()::withMasterOn)
                 .sorted(Comparator.comparing(cluster -> cluster.revision().value()))
                 .map(RegisteredCluster::master)
                 .filter(master -> !ResolvedAddresses.of(master).equals(NONE))

@@ -298,10 +298,15 @@ public final class WriteService {
                 resolved.getOrDefault(host, Optional.empty()).stream().flatMap(at -> Stream.of(at.ipv4(), at.ipv6())));
         List<String> wanted =
                 names.apply(server.host()).filter(name -> !name.isEmpty()).toList();
-        List<String> owners = clusters.all().stream()
+        Stream<RegisteredCluster> byMaster = Stream.concat(
+                        wanted.stream(), resolved.keySet().stream().filter(host -> names.apply(host)
+                                .anyMatch(wanted::contains)))
+                .flatMap(host -> clusters.withMasterOn(host, server.port()));
+        List<String> owners = Stream.concat(byMaster, clusters.monitored().stream())
                 .filter(cluster ->
                         hostsOf(cluster, server.port()).flatMap(names).anyMatch(wanted::contains))
                 .map(RegisteredCluster::alias)
+                .sorted()
                 .toList();
         return owners.contains(own)
                 ? Optional.empty()

@@ -8,8 +8,11 @@ import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.MembersCodec;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +36,7 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
 
     private static final int MAGIC = 0x48475253;
     private static final int HEADER_BYTES = 3 * Integer.BYTES;
+    private static final int HEAP_PARTS = 6;
 
     public byte[] encode() {
         byte[] list = MembersCodec.encode(members.members());
@@ -92,6 +96,30 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
                     ? "; the log still has everything: move this one file away, and restart"
                     : DurableFiles.REJOIN;
             throw new CorruptLogException(files.path(FILE) + ": " + e.getMessage() + remedy, e);
+        }
+    }
+
+    /**
+     * Reads a saved snapshot for {@link #decode}. Of another kind of file, it returns only the first bytes.
+     *
+     * @throws IOException if the file cannot be read, or is too large for the heap, which must hold several copies
+     */
+    public static byte[] readSaved(Path file) throws IOException {
+        long limit = Math.min(Runtime.getRuntime().maxMemory() / HEAP_PARTS, Integer.MAX_VALUE / 2);
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] header = in.readNBytes(HEADER_BYTES);
+            if (header.length < HEADER_BYTES || ByteBuffer.wrap(header).getInt() != MAGIC) {
+                return header;
+            }
+            byte[] rest = in.readNBytes((int) limit);
+            if (in.read() >= 0) {
+                throw new IOException("the file is larger than " + (limit >> 20) + " MiB, a sixth of the Java heap; if"
+                        + " it really is a snapshot, raise -Xmx in HELIOGRAPH_JAVA_OPTS");
+            }
+            return ByteBuffer.allocate(header.length + rest.length)
+                    .put(header)
+                    .put(rest)
+                    .array();
         }
     }
 

@@ -101,13 +101,13 @@ public enum ProblemKind {
     /** The store to read or adopt does not respond. */
     STORE_NOT_AVAILABLE(503, "Store not available", "Check the store. GET /v1/node shows its state."),
     /**
-     * With this write, the keys and values would take more than a twentieth of the node's memory. A change of master is
-     * never refused for this reason.
+     * The node's heap has no room for another cluster, monitored server or key. A change of master is never refused for
+     * this reason.
      */
     FULL(
             507,
             "Full",
-            "Nothing was written. Delete plain entries, or give every node more memory: HELIOGRAPH_JAVA_OPTS=-Xmx1g."),
+            "Nothing was written. Delete clusters or keys, or give every node more memory, as with HELIOGRAPH_JAVA_OPTS=-Xmx2g."),
     /** The node did not learn the result in time. */
     OUTCOME_UNKNOWN(504, "Outcome unknown", "The request may have been applied. Check the state before you repeat it.");
 

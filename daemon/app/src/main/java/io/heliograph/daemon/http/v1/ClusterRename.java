@@ -39,6 +39,8 @@ public record ClusterRename(LocalNode node, WriteService service, LiveController
         if (isMonitored) {
             SettingsApi.requireAdmin(request, "renaming a monitored cluster");
         }
+        // the keys of the old alias stay
+        Capacity.OF_THIS_NODE.checkCluster(node.state(), to, List.of());
         WriteOutcome outcome = names.checkAlias(to, from).thenWrite(checked -> service.rename(from, to));
         return isMonitored && outcome instanceof WriteOutcome.Committed done && !controller.hasSameLogins(from, to)
                 ? done.with(List.of("the cluster's database logins have changed, because topology.clusters differs for "

@@ -71,13 +71,6 @@ public record ClustersApi(
                 .orElseGet(() -> clusters.all().stream());
     }
 
-    /** Rejects a new cluster if the state is at its size limit. Changes of registered clusters are never rejected. */
-    static void checkSpace(LocalNode node, String alias) {
-        if (node.state().clusters().get(alias).isEmpty()) {
-            EntriesApi.checkSpace(node, alias.length());
-        }
-    }
-
     /**
      * @param server must be one of the cluster's servers; null for no such check
      * @throws HttpProblem 404 for an unknown cluster, 409 if the cluster or the server is not monitored

@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations declarations) {
 
-    /** Waiting clusters have no keys, so {@link ClustersApi#checkSpace} does not limit them. */
+    /** The nodes hash all waiting aliases whenever they compare their states. */
     private static final int MAX_WAITING = 10_000;
 
     @RequestSchema("declareCluster")
@@ -105,7 +105,7 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
         if (declared != null || (known != null && known.monitoring().isPresent())) {
             SettingsApi.requireAdmin(request, "configuring a monitored cluster");
         }
-        ClustersApi.checkSpace(node, alias);
+        Capacity.OF_THIS_NODE.checkCluster(node.state(), alias, declared == null ? List.of() : declared.servers());
         if (known == null
                 && declared == null
                 && node.state().clusters().waiting().size() >= MAX_WAITING) {

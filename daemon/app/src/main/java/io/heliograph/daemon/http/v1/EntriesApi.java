@@ -25,13 +25,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/kv}: the published keys, and plain entries. */
 public final class EntriesApi {
-
-    /** The desired state may use the maximum heap size divided by this. */
-    private static final int MEMORY_PARTS = 20;
 
     private static final int MAX_STORE_READS = 3;
 
@@ -46,6 +44,9 @@ public final class EntriesApi {
     private final WriteService service;
     private final WriteHandler writes;
     private final Semaphore storeReads = new Semaphore(MAX_STORE_READS);
+
+    /** Of the entries that are being written. A few large ones could otherwise exceed the {@link Capacity} together. */
+    private final AtomicLong uncommittedGrowth = new AtomicLong();
 
     public EntriesApi(LocalNode node, WriteService service, WriteHandler writes) {
         this.node = node;
@@ -132,21 +133,13 @@ public final class EntriesApi {
                     ProblemKind.KEY_NOT_ALLOWED,
                     "kv.entry-prefixes of node " + node.id() + " does not allow the key '" + key + "'");
         }
-        checkSpace(node, entry.key().length() + entry.value().length());
-        return writes.write(request, () -> service.append(new Command.PutEntry(entry)));
-    }
-
-    /**
-     * Limits the size of plain entries and the number of clusters: every node keeps them in memory, several times while
-     * it writes a snapshot. New masters of known clusters are never rejected.
-     */
-    static void checkSpace(LocalNode node, int characters) {
-        long max = Runtime.getRuntime().maxMemory() / MEMORY_PARTS;
-        long used = node.state().desired().characters();
-        if (used + characters > max) {
-            throw new HttpProblem(
-                    ProblemKind.FULL,
-                    "keys and values would exceed " + max / 1024 + " KiB, the limit for this node's memory");
+        long growth = Math.max(0, Capacity.growthBy(node.state(), entry));
+        try {
+            long withOthers = uncommittedGrowth.addAndGet(growth);
+            Capacity.OF_THIS_NODE.check(node.state(), growth == 0 ? 0 : withOthers);
+            return writes.write(request, () -> service.append(new Command.PutEntry(entry)));
+        } finally {
+            uncommittedGrowth.addAndGet(-growth);
         }
     }
 

@@ -77,12 +77,13 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         if (node.delivery().holds().stream().anyMatch(hold -> hold.alias().equals(cluster.alias()))) {
             return ApiResponse.text(503, "unknown: the nodes differ about this master\n");
         }
+        // a proxy may be using a successor that the restore has forgotten. A failover must still fence the old master
+        if (node.state().clusters().isUnverified(alias) && !cluster.isDemoting()) {
+            return ApiResponse.text(503, "unknown: no probe has found the restored master writable yet\n");
+        }
         HostPort master = cluster.master().address();
         if (cluster.isWithdrawn()) {
             return ApiResponse.text(409, "not the master: there is none, since " + master + " is dead\n");
-        }
-        if (node.state().clusters().isUnverified(alias)) {
-            return ApiResponse.text(503, "unknown: no probe has found the restored master writable yet\n");
         }
         return master.equals(asked)
                 ? ApiResponse.text(200, "master\n")

@@ -90,7 +90,7 @@ public record PublishApi(
         String alias = service.aliasOf(given, body.master());
         HttpProblem.require(names.check(alias, List.of(body.master())));
         if (body.register()) {
-            ClustersApi.checkSpace(node, alias);
+            Capacity.OF_THIS_NODE.checkCluster(node.state(), alias, List.of());
         }
         long generation = Objects.requireNonNullElse(body.generation(), 0L);
         CompletableFuture<PublishCheck.Approval> approved = body.force()

@@ -62,7 +62,12 @@ public record SettingsApi(
             node.catchUp();
         }
         String alias = service.aliasOf(given, master);
-        ClustersApi.checkSpace(node, alias);
+        Capacity.OF_THIS_NODE.checkCluster(
+                node.state(),
+                alias,
+                servers.isEmpty()
+                        ? servers
+                        : Stream.concat(Stream.of(master), servers.stream()).toList());
         SettingsPatch patch = servers.isEmpty()
                 ? null
                 : SettingsPatch.adding(
@@ -80,6 +85,7 @@ public record SettingsApi(
         SettingsPatch patch = Json.body(request.body(), SettingsPatch.class);
         node.catchUp();
         RegisteredCluster cluster = node.cluster(request.path("alias"));
+        Capacity.OF_THIS_NODE.checkCluster(node.state(), cluster.alias(), patch.added());
         return write(request, cluster.alias(), () -> setup.apply(cluster, patch));
     }
 

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;
+import io.heliograph.fsm.StateMachine;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftRole;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
@@ -62,6 +65,31 @@ class HealthApiTest {
             assertThat(fresh.client.get("/health/ready").status()).isEqualTo(503);
             fresh.log.becomeFollower("dc1");
             assertThat(fresh.client.get("/health/ready").body()).isEqualTo("ready\n");
+        }
+    }
+
+    @Test
+    void when_a_restored_master_is_unverified_then_proxies_are_told_to_change_nothing() throws Exception {
+        try (TestNode restored = TestNode.alone()) {
+            restored.delivery.open();
+            restored.log.becomeLeader();
+            restored.state.setMaster("orders", "127.0.0.1:1");
+            restored.monitor(
+                    "orders",
+                    Monitoring.Kind.MYSQL,
+                    List.of(HostPort.parse("127.0.0.1:1"), HostPort.parse("127.0.0.1:2")));
+            StateMachine machine = restored.state.machine();
+            machine.restore(machine.snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
+
+            assertThat(restored.client.get("/health/master/orders/127.0.0.1:1").status())
+                    .isEqualTo(503);
+            assertThat(restored.client.get("/health/master/orders/127.0.0.1:2").status())
+                    .isEqualTo(503);
+            assertThat(restored.client.get("/v1/clusters/orders").body()).contains("unconfirmed-master");
+
+            restored.state.setMaster("orders", "127.0.0.1:2");
+            assertThat(restored.client.get("/health/master/orders/127.0.0.1:2").status())
+                    .isEqualTo(200);
         }
     }
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownStore;
 import io.heliograph.core.auth.Role;
+import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.OpenApi.Operation;
@@ -14,6 +15,7 @@ import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.failover.db.client.FakeDatabase;
+import io.heliograph.fsm.StateMachine;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.List;
@@ -154,7 +156,6 @@ class OpenApiTest {
             call(node, "POST", "/v1/clusters/shop/rename", "{'alias':'orders'}", 200);
             call(node, "PUT", "/v1/kv/plain/key", "{'value':'2'}", 200);
             call(node, "POST", "/v1/tokens", "{'name':'ci','role':'write','clusters':['a*'],'expiresIn':'1d'}", 200);
-            call(node, "POST", "/v1/tokens/ci/confirm", "", 200);
             trio.dc3.log.close();
             for (String path : List.of(
                     "nodes",
@@ -191,6 +192,12 @@ class OpenApiTest {
             call(node, "PUT", "/v1/members/dc2", "{'raft':'h:3','http':'http://h:4'}", 200);
             call(node, "DELETE", "/v1/members/dc2/stores/consul", "", 200);
             call(node, "POST", "/v1/leader", "{'to':'dc2'}", 200);
+        }
+        try (TestNode node = TestNode.alone()) {
+            node.log.becomeLeader();
+            StateMachine machine = node.state.machine();
+            machine.restore(machine.snapshotOfNextEpoch(7, 0, StateMachineFixture.RESTORE_ADMIN, List.of()));
+            call(node, "POST", "/v1/tokens/restore-1/confirm", "", 200);
         }
     }
 

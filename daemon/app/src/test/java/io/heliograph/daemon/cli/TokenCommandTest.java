@@ -35,7 +35,7 @@ class TokenCommandTest {
     static Role role(Path tokensFile, String bearer) throws Exception {
         Tokens tokens = TokensFile.read(tokensFile);
         return Authenticator.requiring(() -> tokens, InstantSource.system())
-                .authenticate("Bearer " + bearer, null, "192.0.2.1")
+                .authenticate("Bearer " + bearer, null, "192.0.2.1", false)
                 .caller()
                 .role();
     }
@@ -86,7 +86,7 @@ class TokenCommandTest {
                     .out()
                     .strip();
             AuthenticatedCaller hook = Authenticator.requiring(node.tokens, InstantSource.system())
-                    .authenticate("Bearer " + bearer, null, "192.0.2.1");
+                    .authenticate("Bearer " + bearer, null, "192.0.2.1", false);
             assertThat(hook.caller().mayChange("eu-orders")).isTrue();
             assertThat(hook.caller().mayChange("orders")).isFalse();
             assertThat(Run.atUrl(url, "token", "list").out()).containsPattern("hook +write +eu-\\* +20.* group");

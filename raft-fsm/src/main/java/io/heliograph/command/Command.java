@@ -69,6 +69,7 @@ public sealed interface Command {
         RECORD_STORES(RecordStores.class),
         FORGET_STORES(ForgetStores.class),
         SET_REPLICAS(SetReplicas.class),
+        FINISH_MIGRATION(FinishMigration.class),
         BATCH(Batch.class),
         STAMPED(Stamped.class),
         CONFIRM_TOKEN(ConfirmToken.class),
@@ -449,6 +450,12 @@ public sealed interface Command {
      * @param atLeast see {@link FormatLevel}
      */
     record RaiseLevel(int atLeast) implements Command {}
+
+    /** Gives all nodes the same state after a {@link io.heliograph.fsm.DraftMigration}. */
+    record FinishMigration() implements Command {
+        /** The {@link FormatLevel} that has introduced it. */
+        public static final int LEVEL = 2;
+    }
 
     /**
      * Republishes masters with a new revision.

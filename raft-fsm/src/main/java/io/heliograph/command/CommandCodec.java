@@ -2,6 +2,7 @@ package io.heliograph.command;
 
 import com.google.protobuf.Message;
 import io.heliograph.format.CommandsProto;
+import io.heliograph.format.DraftFormat;
 import io.heliograph.format.FormatException;
 import io.heliograph.format.RecordCodec;
 
@@ -29,10 +30,16 @@ public final class CommandCodec {
         try {
             return CODEC.decode(bytes);
         } catch (FormatException e) {
+            if (DraftFormat.isDraftCommand(bytes)) {
+                throw new UndecodableCommandException(
+                        "a node with the draft format has written the command; stop all nodes, and upgrade them together",
+                        e);
+            }
             throw new UndecodableCommandException(
                     e.isUnknown()
                             ? e.getMessage() + "; run a newer version of heliograph"
-                            : "damaged command of " + bytes.length + " bytes: " + e.getMessage(),
+                            : "a command of " + bytes.length + " bytes is in a format that this version cannot read: "
+                                    + e.getMessage(),
                     e);
         }
     }

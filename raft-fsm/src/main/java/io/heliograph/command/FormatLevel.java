@@ -39,6 +39,8 @@ public final class FormatLevel {
                     Map.entry("heliograph.log.MeasuredLoss.unconfirmed", LossOutcome.LEVEL),
                     Map.entry("heliograph.log.Step.max_lost_seconds", LossOutcome.LEVEL),
                     Map.entry("heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL),
+                    Map.entry("heliograph.log.Command.finish_migration", Command.FinishMigration.LEVEL),
+                    Map.entry("heliograph.log.GroupState.is_migrating", Command.FinishMigration.LEVEL),
                     Map.entry("heliograph.log.Command.confirm_token", RESTORED),
                     Map.entry("heliograph.log.Command.verify_master", RESTORED),
                     Map.entry("heliograph.log.AccessTokens.suspension", RESTORED),

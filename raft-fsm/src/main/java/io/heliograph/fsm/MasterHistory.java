@@ -110,6 +110,11 @@ public final class MasterHistory {
         return !history.equals(before);
     }
 
+    void updateAll(UnaryOperator<MasterChange> change) {
+        draft().replaceAll(change);
+        flush();
+    }
+
     void add(MasterChange change) {
         draft().add(change);
     }

@@ -31,6 +31,7 @@ public final class ReplicatedState {
     private volatile long epoch;
     private volatile long group;
     private volatile boolean restored;
+    private volatile boolean isMigrating;
     private volatile long lastIndex;
 
     ReplicatedState(long epoch, long lastIndex) {
@@ -50,6 +51,15 @@ public final class ReplicatedState {
             desired.get(cluster.head()).ifPresent(copy.desired::put);
         });
         return copy;
+    }
+
+    /** Whether it stems from a snapshot in the draft format, and the {@link DraftMigration} has yet to be finished. */
+    public boolean isMigrating() {
+        return isMigrating;
+    }
+
+    void setMigrating(boolean next) {
+        isMigrating = next;
     }
 
     public DesiredState desired() {

@@ -33,6 +33,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             long epoch,
             long lastIndex,
             boolean isRestored,
+            boolean isMigrating,
             List<String> waitingAliases,
             List<MasterChange> history,
             AccessTokens tokens,
@@ -59,6 +60,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.epoch(),
                     state.lastIndex(),
                     state.isRestored(),
+                    state.isMigrating(),
                     List.copyOf(state.clusters().waiting()),
                     history,
                     state.tokens(),
@@ -107,6 +109,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         if (group.isRestored) {
             state.markRestored();
         }
+        state.setMigrating(group.isMigrating);
         state.setGroup(group.number);
         state.raiseLevel(level);
         state.desired().replicaLists.addAll(group.replicaLists);

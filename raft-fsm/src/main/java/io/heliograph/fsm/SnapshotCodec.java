@@ -2,6 +2,7 @@ package io.heliograph.fsm;
 
 import com.google.common.hash.Hashing;
 import io.heliograph.command.FormatLevel;
+import io.heliograph.format.DraftFormat;
 import io.heliograph.format.FormatException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -36,6 +37,11 @@ final class SnapshotCodec {
 
     /** @throws SnapshotException if the snapshot is damaged, of an unknown version or of another group */
     ReplicatedState decode(byte[] bytes) {
+        return decode(bytes, DraftFormat.TO_LEVEL_1);
+    }
+
+    /** @param conversion for a snapshot in the draft format */
+    ReplicatedState decode(byte[] bytes, DraftFormat conversion) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (bytes.length < HEADER_BYTES + CHECKSUM_BYTES || in.getInt() != MAGIC) {
             throw new SnapshotException("not a snapshot: " + bytes.length + " bytes, without HGSP at the start");
@@ -50,19 +56,34 @@ final class SnapshotCodec {
             throw new SnapshotException("damaged snapshot: wrong checksum over " + end + " bytes");
         }
         try {
-            Snapshot snapshot = Snapshot.CODEC.decode(Arrays.copyOfRange(bytes, HEADER_BYTES, end));
+            byte[] message = messageOf(bytes);
+            boolean isDraft = level == FormatLevel.FIRST && DraftFormat.isDraftSnapshot(message);
+            Snapshot snapshot = Snapshot.CODEC.decode(isDraft ? conversion.convertSnapshot(message) : message);
             if (!snapshot.group().name().equals(groupName)) {
                 throw new SnapshotException(
                         "the snapshot belongs to group '" + snapshot.group().name() + "', not '" + groupName + "'");
             }
-            return snapshot.toState(level);
+            ReplicatedState state = snapshot.toState(level);
+            return isDraft ? DraftMigration.begin(state) : state;
         } catch (FormatException | IllegalArgumentException e) {
             throw new SnapshotException(
                     e instanceof FormatException format && format.isUnknown()
                             ? "the snapshot has an " + e.getMessage() + "; run a newer version of heliograph"
-                            : "damaged snapshot: " + e.getMessage(),
+                            : "the snapshot is intact, but in a format that this version cannot read: " + e.getMessage()
+                                    + "; use the version of heliograph that wrote it",
                     e);
         }
+    }
+
+    /** Whether the frame names a level above the first, without any other check. */
+    static boolean isAboveFirstLevel(byte[] bytes) {
+        return bytes.length >= HEADER_BYTES && ByteBuffer.wrap(bytes).getInt(Integer.BYTES) > FormatLevel.FIRST;
+    }
+
+    /** Returns the message in the frame, without any check. */
+    static byte[] messageOf(byte[] bytes) {
+        int end = bytes.length - CHECKSUM_BYTES;
+        return end < HEADER_BYTES ? new byte[0] : Arrays.copyOfRange(bytes, HEADER_BYTES, end);
     }
 
     private static int crc(byte[] bytes, int length) {

@@ -226,6 +226,7 @@ public final class StateMachine {
             case RECORD_STORES -> withoutKeys(now.setStores(now.stores().after((Command.RecordStores) command)));
             case FORGET_STORES -> withoutKeys(now.setStores(now.stores().after((Command.ForgetStores) command)));
             case RAISE_LEVEL -> groups.raiseLevel(now, (RaiseLevel) command);
+            case FINISH_MIGRATION -> DraftMigration.finish(now);
             case ATTRIBUTED -> decide(now, index, ((Attributed) command).command(), ((Attributed) command).by());
             case STAMPED -> decideInOrder(now, index, (Command.Stamped) command);
             case BATCH -> throw new IllegalStateException("a batch is not nested");
@@ -299,5 +300,10 @@ public final class StateMachine {
             digest = state.lastIndex() + ":" + HexFormat.of().toHexDigits(Snapshot.hash(groupName, state));
         }
         return digest;
+    }
+
+    /** As {@link #digest}. A state that {@link ReplicatedState#isMigrating} may differ, so it counts as empty. */
+    public synchronized String comparableDigest() {
+        return state.isMigrating() ? new StateMachine(groupName, listener).digest() : digest();
     }
 }

@@ -182,7 +182,7 @@ class CommandCodecTest {
                     HexFormat.of().parseHex("1207" + "0a" + length + "61"); // the caller of an attributed command
             assertThatThrownBy(() -> CommandCodec.decode(bytes))
                     .isInstanceOf(UndecodableCommandException.class)
-                    .hasMessageStartingWith("damaged command");
+                    .hasMessageContaining("a format that this version cannot read");
         }
     }
 

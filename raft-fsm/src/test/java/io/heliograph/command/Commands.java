@@ -151,6 +151,7 @@ final class Commands {
         examples.add(new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0));
         examples.add(new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1, 7));
         examples.add(new RaiseLevel(2));
+        examples.add(new Command.FinishMigration());
         List<HostPort> servers = List.of(IPV4.address(), IPV6.address());
         examples.add(new AddCluster(
                 new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0), null));
@@ -487,6 +488,8 @@ final class Commands {
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofEpochs() {
         Arbitrary<Long> epochs = Arbitraries.longs().between(1, Revision.MAX_EPOCH);
         return Map.of(
+                Command.FinishMigration.class,
+                Arbitraries.create(Command.FinishMigration::new),
                 RaiseEpoch.class,
                 epochs.map(RaiseEpoch::new),
                 RaiseLevel.class,

@@ -40,6 +40,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.daemon.node.DataDirectory;
+import io.heliograph.daemon.node.DraftDirectory;
 import io.heliograph.daemon.node.FileReload;
 import io.heliograph.daemon.node.NodeResolver;
 import io.heliograph.daemon.node.ProcessFailStop;
@@ -375,11 +376,12 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static DataDirectory openDirectory(Configuration configuration, OpenParts parts)
-            throws StartupException, IOException {
+            throws StartupException, IOException, CorruptLogException {
         DataDirectory directory = parts.add(DataDirectory.open(
                 configuration.node().dataDir(),
                 configuration.group(),
                 configuration.node().id()));
+        DraftDirectory.migrate(directory, configuration.group());
         // SQLite's driver unpacks its library at each start and leaves it behind if the process is killed
         System.setProperty("org.sqlite.tmpdir", directory.temporary().toString());
         return directory;

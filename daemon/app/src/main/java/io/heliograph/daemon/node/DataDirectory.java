@@ -67,7 +67,11 @@ public final class DataDirectory implements AutoCloseable {
                         opened.restoredRaft() + " is left from an interrupted 'heliograph snapshot restore'; "
                                 + opened.remainingRestoreStep());
             }
+            DraftDirectory.resume(opened.raft());
             return opened;
+        } catch (IOException e) {
+            closeQuietly(channel);
+            throw unusable(directory, e);
         } catch (StartupException e) {
             closeQuietly(channel);
             throw e;
@@ -146,7 +150,8 @@ public final class DataDirectory implements AutoCloseable {
         if (format != FORMAT) {
             throw new StartupException(
                     FailStop.UNSUPPORTED_FORMAT,
-                    identity + ": format " + format + " is not supported, only " + FORMAT
+                    identity + ": format " + format + " is not supported, only " + FORMAT + ": it is from "
+                            + (format < FORMAT ? "an early development build" : "a newer version")
                             + "; use the version of heliograph that wrote it");
         }
     }

@@ -145,7 +145,9 @@ public final class Recovery {
     public static Report fromSurvivor(Configuration configuration, @Nullable Long stopBefore, Options options)
             throws StartupException {
         Recovery recovery = new Recovery(configuration);
-        return recovery.run(options, raft -> recovery.replay(raft, stopBefore));
+        return recovery.run(
+                options,
+                directory -> recovery.replay(DraftDirectory.readable(directory, configuration.group()), stopBefore));
     }
 
     private LogState replay(Path raft, @Nullable Long stopBefore) throws IOException, CorruptLogException {
@@ -213,7 +215,8 @@ public final class Recovery {
      */
     public static Report fromFile(Configuration configuration, Path file, Options options) throws StartupException {
         Recovery recovery = new Recovery(configuration);
-        return recovery.run(options, raft -> {
+        return recovery.run(options, directory -> {
+            Path raft = directory.raft();
             if (OfflineRaftDirectory.wasMember(raft)) {
                 throw new IOException(raft + " holds a log of its own; move "
                         + configuration.node().dataDir() + " away first, or restore from that log (--survivor)");
@@ -251,14 +254,13 @@ public final class Recovery {
 
     /** Reads the state to restore into the state machine. */
     private interface StateSource {
-        LogState read(Path raft) throws IOException, CorruptLogException;
+        LogState read(DataDirectory directory) throws IOException, CorruptLogException, StartupException;
     }
 
     private Report run(Options options, StateSource source) throws StartupException {
         String id = configuration.node().id();
         Path dataDir = configuration.node().dataDir();
         try (DataDirectory directory = DataDirectory.open(dataDir, configuration.group(), id)) {
-            Path raft = directory.raft();
             List<String> others = options.allowSplit()
                     ? List.of()
                     : OfflineRaftDirectory.workingMajority(Bootstrap.settings(configuration, directory));
@@ -267,7 +269,7 @@ public final class Recovery {
                         others + " run, and can accept writes without this node; to let it join them, move " + dataDir
                                 + " away and start it. To lose their writes, add --ignore-running-members");
             }
-            LogState read = source.read(raft);
+            LogState read = source.read(directory);
             LogState found = read.group() == 0 ? read.of(machine.state().group()) : read;
             // read now, because adopting the stores' masters adds entries to the history
             List<MasterChange> history = machine.state().history().all();
@@ -359,7 +361,7 @@ public final class Recovery {
         }
     }
 
-    private static String replace(Path dataDir, Path raft, Path created) throws IOException {
+    static String replace(Path dataDir, Path raft, Path created) throws IOException {
         String kept = "";
         if (Files.exists(raft)) {
             Path before = unusedName(dataDir);

@@ -23,6 +23,6 @@ public record StateMachineAdapter(StateMachine machine) implements RaftStateMach
 
     @Override
     public String digest() {
-        return machine.digest();
+        return machine.comparableDigest();
     }
 }

@@ -23,6 +23,8 @@ class EarlierBuildTest {
 
     private static final Path SAVED = Path.of("src/test/resources/golden/snapshot-of-earlier-build.hex");
 
+    private static final String CAUSE = "an early development build; use the version of heliograph that wrote it";
+
     @TempDir
     private Path directory;
 
@@ -72,10 +74,9 @@ class EarlierBuildTest {
         Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}");
         Map<Path, String> before = files();
 
-        Run.of("bootstrap", "--config", configuration)
-                .expectFailure(13, data.toString(), "the version of heliograph that wrote it");
-        restore("--survivor").expectFailure(13, data.toString(), "the version of heliograph that wrote it");
-        restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), "the version of heliograph that wrote it");
+        Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), CAUSE);
+        restore("--survivor").expectFailure(13, data.toString(), CAUSE);
+        restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), CAUSE);
 
         assertThat(files()).isEqualTo(before);
     }
@@ -91,9 +92,8 @@ class EarlierBuildTest {
                         .putInt(Integer.BYTES, version)
                         .array());
 
-        Run.of("snapshot", "inspect", snapshot, "--group", "orders")
-                .expectFailure(1, "the version of heliograph that wrote it");
-        restore("--snapshot=" + snapshot).expectFailure(1, "the version of heliograph that wrote it");
+        Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, CAUSE);
+        restore("--snapshot=" + snapshot).expectFailure(1, CAUSE);
 
         assertThat(directory.resolve("data/raft")).doesNotExist();
     }

@@ -1,5 +1,6 @@
 package io.heliograph.core.masters;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.core.group.Empty;
 import io.heliograph.core.group.GroupQuery;
@@ -49,7 +50,10 @@ public final class FormatUpgrade {
         this.highestLevel = highestLevel;
     }
 
-    /** Raises the level if this node leads and all members support a higher one. Blocks during the query. */
+    /**
+     * Raises the level if this node leads and all members support a higher one, and then finishes a
+     * {@link io.heliograph.fsm.DraftMigration}. Blocks during the query.
+     */
     public void check() {
         int now = state.get().level();
         if (now < highestLevel && log.status().isLeader()) {
@@ -64,6 +68,18 @@ public final class FormatUpgrade {
             if (common > now && isComplete && writes.raiseLevel(common) instanceof WriteOutcome.Committed) {
                 LOG.info("All members can read format level {}; until now the group used {}", common, now);
             }
+        }
+        if (now >= Command.FinishMigration.LEVEL && state.get().isMigrating()) {
+            finishMigration();
+        }
+    }
+
+    /** Any node does this, because the leader may have had no snapshot. Another node may have been first. */
+    private void finishMigration() {
+        boolean isCurrent =
+                log.catchUp(TIMEOUT).handle((index, failure) -> failure == null).join();
+        if (isCurrent && state.get().isMigrating() && writes.finishMigration() instanceof WriteOutcome.Committed) {
+            LOG.info("Migration from the draft format finished");
         }
     }
 }

@@ -76,6 +76,7 @@ public record Intent(List<String> subjects, String value) {
                             SUBMIT_MASTERS,
                             RAISE_EPOCH,
                             RAISE_LEVEL,
+                            FINISH_MIGRATION,
                             BEGIN_GROUP,
                             KEEP_MASTER,
                             WITHDRAW_MASTER,

@@ -668,6 +668,11 @@ public final class WriteService {
         return appendNow(new RaiseLevel(level));
     }
 
+    /** Ends the migration from the draft format. The group must have the level of that command. */
+    public WriteOutcome finishMigration() {
+        return appendNow(new Command.FinishMigration());
+    }
+
     /** Appends a command that needs no key prefix, IP addresses or time of this node. */
     public WriteOutcome append(Command command) {
         return Intent.of(command).map(intent -> append(command, intent)).orElseGet(() -> startAppend(command)

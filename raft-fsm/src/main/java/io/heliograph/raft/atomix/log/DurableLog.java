@@ -64,7 +64,12 @@ public final class DurableLog {
 
     /** Creates the log of a new node. */
     public static void create(DurableFiles files, LogPosition before) throws IOException {
-        files.replace(LogFile.NAME, LogFile.encode(new LogFile.Content(before, List.of())));
+        create(files, before, List.of());
+    }
+
+    /** Replaces the log of a stopped node. */
+    public static void create(DurableFiles files, LogPosition before, List<LogEntry> entries) throws IOException {
+        files.replace(LogFile.NAME, LogFile.encode(new LogFile.Content(before, entries)));
     }
 
     /**

@@ -57,7 +57,8 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
         }
         int version = in.getInt();
         if (version != VERSION) {
-            throw new IOException("the snapshot has version " + version + ", supported is " + VERSION
+            throw new IOException("the snapshot has version " + version + ", supported is " + VERSION + ": it is from "
+                    + (version < VERSION ? "an early development build" : "a newer version")
                     + "; use the version of heliograph that wrote it");
         }
         if (in.getInt() != crc(bytes)) {

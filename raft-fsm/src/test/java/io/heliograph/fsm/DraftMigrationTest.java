@@ -134,7 +134,7 @@ class DraftMigrationTest {
                 .extracting(Tenure.FormerMaster::address)
                 .isEqualTo(HostPort.parse("db5:3306"));
         assertThat(state.history().of("users").get(0).loss())
-                .isEqualTo(new MeasuredLoss("0-5:8-9", 2, false, LossFinding.UNKNOWN, "", 0));
+                .isEqualTo(new MeasuredLoss("0-5:8-9", 2, false, LossFinding.UNKNOWN, "", 0, 0));
     }
 
     @Test

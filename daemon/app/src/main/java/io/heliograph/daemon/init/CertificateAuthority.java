@@ -42,9 +42,9 @@ import org.bouncycastle.util.IPAddress;
 /** A private CA for one group. All keys use the curve P-256. */
 final class CertificateAuthority {
 
-    /** The file's mode protects the key: a password beside it would add nothing, but the format requires one. */
     private static final int MAX_FILE_BYTES = 1 << 20;
 
+    /** The file's mode protects the key: a password beside it would add nothing, but the format requires one. */
     private static final char[] PASSWORD = "heliograph".toCharArray();
 
     private static final String ALIAS = "ca";

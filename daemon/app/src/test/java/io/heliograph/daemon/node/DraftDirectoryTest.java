@@ -24,6 +24,7 @@ import io.heliograph.raft.atomix.AtomixReplicatedLog;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
+import java.net.InetAddress;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
@@ -64,7 +65,7 @@ class DraftDirectoryTest {
     private final Map<String, GroupMember> members = new TreeMap<>();
     private final List<Node> running = new ArrayList<>();
     private final List<String> failStops = new CopyOnWriteArrayList<>();
-    private final AddressResolver resolver = new AddressResolver();
+    private final AddressResolver resolver = new AddressResolver(InetAddress::getAllByName);
 
     @BeforeEach
     void unpack() throws IOException {

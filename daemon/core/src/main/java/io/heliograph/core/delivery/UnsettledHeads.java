@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +30,7 @@ final class UnsettledHeads {
 
     private final Supplier<DesiredState> desired;
     private final Map<String, HeadState> states;
-    private final SortedSet<String> unsettled = new TreeSet<>();
+    private final NavigableSet<String> unsettled = new TreeSet<>();
 
     private volatile boolean isInvalid;
     private @Nullable DesiredState compared;

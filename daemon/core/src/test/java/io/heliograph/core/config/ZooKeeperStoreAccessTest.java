@@ -26,7 +26,7 @@ class ZooKeeperStoreAccessTest {
         Files.writeString(directory.resolve("login"), "helio:s3cret\n");
     }
 
-    private ZooKeeperAccessSettings access(String keys) throws ConfigurationException {
+    private ZooKeeperAccessSettings access(String keys) throws Exception {
         return ((ZooKeeperStore)
                         config.load(ConfigFile.MINIMAL + STORE + keys).stores().get(0))
                 .access()

@@ -382,7 +382,7 @@ class ApiServerTest {
                     .add(
                             "POST",
                             "/x",
-                            new RouteAccess(null, true, 3),
+                            new RouteAccess(null, true, 3, false),
                             request -> ApiResponse.text(200, request.body())));
             socket.setSoTimeout((int) Patience.seconds(10).toMillis());
             write(socket, "POST /x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\n");

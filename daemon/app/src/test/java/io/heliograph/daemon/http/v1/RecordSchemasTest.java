@@ -42,7 +42,8 @@ import org.junit.platform.commons.support.ReflectionSupport;
 class RecordSchemasTest {
 
     /** The records among the handlers that are never JSON. Private ones need not be listed. */
-    private static final String NOT_JSON = ".*\\.(\\w+Api|ClusterJson|ClusterRename|DryRuns|LocalNode|WaitOptions)";
+    private static final String NOT_JSON =
+            ".*\\.(\\w+Api|Capacity|ClusterJson|ClusterRename|DryRuns|LocalNode|WaitOptions)";
 
     private static final Map<Class<?>, String> SCALARS = Map.ofEntries(
             Map.entry(String.class, "string"),

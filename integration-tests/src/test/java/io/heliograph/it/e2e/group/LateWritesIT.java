@@ -95,6 +95,23 @@ class LateWritesIT {
     }
 
     @Test
+    void when_a_thawed_node_says_that_it_is_ready_then_it_takes_a_write() {
+        HeliographNode leader = group.awaitLeader();
+        HeliographNode frozen = group.others(leader).get(0);
+        register(leader, "thawed");
+        frozen.pause();
+        holdFor(Duration.ofMillis(1_500), leader, "thawed", "10.1.0.1:3306");
+        frozen.resume();
+
+        await().pollInterval(Duration.ofMillis(10))
+                .atMost(SOON)
+                .until(() -> frozen.get("/health/ready").status() == 200);
+
+        frozen.publish("thawed", "10.1.0.2:3306").orThrow();
+        assertThat(master(leader, "thawed")).isEqualTo("10.1.0.2:3306");
+    }
+
+    @Test
     void when_a_partition_holds_up_a_forwarded_write_then_the_later_master_stays() throws IOException {
         HeliographNode leader = group.awaitLeader();
         HeliographNode away = group.others(leader).get(1);

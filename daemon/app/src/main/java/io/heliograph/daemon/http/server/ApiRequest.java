@@ -26,6 +26,7 @@ public final class ApiRequest {
     private final byte[] body;
     private final AuthenticatedCaller sender;
     private final long arrivalNanos;
+    private final boolean isAfterFreeze;
     private volatile @Nullable WriteOutcome outcome;
     private volatile boolean isDryRun;
 
@@ -35,7 +36,9 @@ public final class ApiRequest {
             Map<String, String> pathValues,
             byte[] body,
             AuthenticatedCaller sender,
-            long arrivalNanos) {
+            long arrivalNanos,
+            boolean isAfterFreeze) {
+        this.isAfterFreeze = isAfterFreeze;
         this.arrivalNanos = arrivalNanos;
         this.request = request;
         this.pathValues = pathValues;
@@ -46,6 +49,11 @@ public final class ApiRequest {
         } catch (RuntimeException e) {
             throw HttpProblem.badRequest("cannot decode the query: " + e.getMessage());
         }
+    }
+
+    /** See {@link ArrivalTimes#isAfterFreeze}. The node then refuses writes without a stamp. */
+    public boolean isAfterFreeze() {
+        return isAfterFreeze;
     }
 
     /** The decoded value of {@code {name}} in the route's pattern; empty when the pattern has no such name. */

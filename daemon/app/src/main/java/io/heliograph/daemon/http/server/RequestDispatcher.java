@@ -246,7 +246,8 @@ public final class RequestDispatcher extends Handler.Abstract {
             }
             result = bodies.read(request, route.access().maxBodyBytes())
                     .thenCompose(body -> {
-                        ApiRequest apiRequest = new ApiRequest(request, route.pathValues(), body, sender, arrivalNanos);
+                        ApiRequest apiRequest =
+                                new ApiRequest(request, route.pathValues(), body, sender, arrivalNanos, isAfterFreeze);
                         received.set(apiRequest);
                         if (request.getHttpURI().getPath().startsWith("/v1/")) {
                             if (changesState) {

@@ -35,18 +35,7 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
                         "/health/live",
                         RouteAccess.OPEN,
                         request -> stamped(request, ApiResponse.text(200, "live\n")))
-                .add(
-                        "GET",
-                        "/health/ready",
-                        RouteAccess.OPEN,
-                        request -> stamped(
-                                request,
-                                isCurrent() && node.log().status().hasQuorum()
-                                        ? check(
-                                                hasVote(),
-                                                "ready",
-                                                "not ready: no vote yet; this node is still catching up")
-                                        : check(false, "ready", "not ready: no quorum yet")))
+                .add("GET", "/health/ready", RouteAccess.OPEN, request -> stamped(request, readiness(request)))
                 .add("GET", "/health/leader", RouteAccess.OPEN, request -> {
                     RaftStatus status = node.log().status();
                     return check(status.isLeader() && status.hasQuorum(), "leader", "not the leader");
@@ -57,6 +46,15 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
                         "GET",
                         "/metrics",
                         request -> ApiResponse.large("text/plain; version=0.0.4; charset=utf-8", metrics::scrape));
+    }
+
+    private ApiResponse readiness(ApiRequest request) {
+        if (!isCurrent() || !node.log().status().hasQuorum()) {
+            return check(false, "ready", "not ready: no quorum yet");
+        }
+        return hasVote()
+                ? check(!request.isAfterFreeze(), "ready", "not ready: this node was frozen a moment ago")
+                : check(false, "ready", "not ready: no vote yet; this node is still catching up");
     }
 
     private ApiResponse stamped(ApiRequest request, ApiResponse response) {

@@ -76,7 +76,7 @@ public record ClusterReport(
         return ActiveCondition.of(
                         Condition.UNCONFIRMED_MASTER,
                         "its keys stay as they are until a probe finds the restored master "
-                                + cluster.master().address() + " writable",
+                                + cluster.master().address() + " writable, and no rival",
                         Remedy.of(
                                 "If that lasts, find the real master, and publish it.", Commands.show(cluster.alias())))
                 .withImpact(Impact.DOUBTFUL_MASTER);

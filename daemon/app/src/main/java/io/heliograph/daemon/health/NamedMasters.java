@@ -213,7 +213,9 @@ final class NamedMasters {
                     || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
 
             boolean isAhead = !cutoff.isCurrent && held.isNewerThan(state.lastRevision());
-            if (isAhead || disputed.contains(cluster.alias()) || writer.isUnknown()) {
+            // the record of a store predates the restore, and no write has checked it since
+            boolean isUnchecked = read == null && state.desired().isUnverified(cluster.head());
+            if (isAhead || isUnchecked || disputed.contains(cluster.alias()) || writer.isUnknown()) {
                 return named(State.UNKNOWN, null, Evidence.UNKNOWN, null);
             } else if (master.equals(read) && evidenceOfRead == Evidence.READ) {
                 return named(State.CURRENT, master, evidenceOfRead, null);

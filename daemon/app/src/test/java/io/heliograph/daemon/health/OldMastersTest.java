@@ -82,9 +82,10 @@ class OldMastersTest {
                 .extracting(each -> each.severity() + " " + each.subject() + " "
                         + each.condition().kind().text())
                 .containsExactly(expected));
-        assertThat(trio.dc1.health.cachedProblems().problems())
+        // the cache can be refreshed between the two calls
+        soon(() -> assertThat(trio.dc1.health.cachedProblems().problems())
                 .as("for the notifications")
-                .isEqualTo(trio.dc1.health.cached().problems());
+                .isEqualTo(trio.dc1.health.cached().problems()));
     }
 
     private static String inDc3(ClusterReport cluster) {

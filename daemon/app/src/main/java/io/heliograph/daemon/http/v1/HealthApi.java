@@ -77,7 +77,8 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         }
         // a proxy may be using a successor that the restore has forgotten. A failover must still fence the old master
         if (node.state().clusters().isUnverified(alias) && !cluster.isDemoting()) {
-            return ApiResponse.text(503, "unknown: no probe has found the restored master writable yet\n");
+            return ApiResponse.text(
+                    503, "unknown: no probe has found the restored master to be the only writable one\n");
         }
         HostPort master = cluster.master().address();
         if (cluster.isWithdrawn()) {

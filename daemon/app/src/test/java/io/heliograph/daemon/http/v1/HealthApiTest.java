@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.daemon.health.NamedMaster;
+
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -86,6 +88,10 @@ class HealthApiTest {
             assertThat(restored.client.get("/health/master/orders/127.0.0.1:2").status())
                     .isEqualTo(503);
             assertThat(restored.client.get("/v1/clusters/orders").body()).contains("unconfirmed-master");
+            assertThat(restored.health.health().join().clusters().get(0).named())
+                    .as("no write has checked the stores")
+                    .isNotEmpty()
+                    .allMatch(named -> named.state() == NamedMaster.State.UNKNOWN);
 
             restored.state.setMaster("orders", "127.0.0.1:2");
             assertThat(restored.client.get("/health/master/orders/127.0.0.1:2").status())

@@ -92,7 +92,7 @@ public final class ConfigurationSource {
             throw fatal(0, "cannot be read: " + e.getMessage());
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 0 : e.getProblemMark().getLine() + 1;
-            throw fatal(line, "is not YAML: " + e.getProblem());
+            throw fatal(line, "is not YAML: " + (e.getContext() == null ? "" : e.getContext() + ", ") + e.getProblem());
         } catch (YAMLException e) {
             String reason = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
             throw fatal(0, "is not YAML: " + reason);

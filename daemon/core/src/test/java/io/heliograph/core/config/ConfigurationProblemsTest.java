@@ -92,7 +92,7 @@ class ConfigurationProblemsTest {
         assertThat(config.problems(MINIMAL + "---\ngroup: b\n"))
                 .singleElement()
                 .asString()
-                .startsWith("h.yaml:8: is not YAML");
+                .startsWith("h.yaml:8: is not YAML: expected a single document");
     }
 
     @Test

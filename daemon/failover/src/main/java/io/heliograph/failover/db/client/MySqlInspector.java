@@ -302,13 +302,14 @@ public final class MySqlInspector implements AutoCloseable {
                 + sampling.toMillis() * 1000 + " microsecond;"
                 + " declare continue handler for 1142 begin end;" // the privilege tables cannot be read
                 + " set @found = '', @users = ''; set @users = (" + PRIVILEGED_USERS + ");"
-                + " while @users <> '' and sysdate(3) < finish do"
+                // at least once, because reading the privileges can use up the time on a busy server
+                + " if @users <> '' then repeat"
                 + " set @found = concat_ws('|', @found, (select group_concat(user, '@', host, ' (connection ', id, ')'"
                 + " separator '|') from information_schema.processlist"
                 + " where find_in_set(user, @users) and user <> substring_index(user(), '@', 1)"
                 + " and not (command = 'Sleep' and time > 300) and command <> 'Binlog Dump'"
                 + " and locate(concat('(connection ', id, ')'), @found) = 0));"
-                + " do sleep(0.002); end while; end");
+                + " do sleep(0.002); until sysdate(3) >= finish end repeat; end if; end");
         return Stream.of(admin.run("select @found as clients")
                         .get(0)
                         .getOrDefault("clients", "")

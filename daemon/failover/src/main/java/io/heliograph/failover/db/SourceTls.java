@@ -22,6 +22,9 @@ public record SourceTls(Map<String, String> options) {
     /** The option that makes the replica check the source's host name against its certificate. */
     public static final String VERIFY = "ssl_verify_server_cert";
 
+    /** The key in {@link ServerStatus#settings} of a server that offers no TLS, and so refuses such replicas. */
+    public static final String NOT_OFFERED = "lacks_tls";
+
     /** Of the keys in {@link ServerStatus#settings}. */
     private static final String PREFIX = "source_tls.";
 

@@ -26,6 +26,7 @@ public final class ReadinessText {
             "no node has probed the master since it started, so that the data loss is unknown";
     public static final String ONLY_CANDIDATE = "the only candidate";
     public static final String OLDEST_VERSION = "the other servers can replicate from its version";
+    public static final String OFFERS_TLS = "it offers the TLS that the replicas require";
     public static final String SAME_DATA_CENTRE = "in the data centre of the master";
     public static final String MOST_UP_TO_DATE = "no other candidate is more up to date";
 
@@ -239,6 +240,11 @@ public final class ReadinessText {
 
     public static String mayShareIsolation(HostPort replica) {
         return "the vanished " + replica + " may be cut off together with the master, and may acknowledge its commits";
+    }
+
+    public static String lacksTls(HostPort candidate) {
+        return candidate
+                + " offers no TLS, which another replica would require of it as the master; give it a certificate";
     }
 
     public static String neighbourSendsAcks(HostPort replica) {

@@ -1,5 +1,7 @@
 package io.heliograph.failover.plan;
 
+import io.heliograph.failover.db.SourceTls;
+
 import io.heliograph.command.failover.Placement;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
@@ -27,6 +29,7 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
     @Override
     public int compare(HostPort one, HostPort other) {
         return Comparator.comparing(this::isTooNew)
+                .thenComparing(this::lacksTls)
                 .thenComparing(server -> status(server).lagSeconds() > OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS)
                 .thenComparing(this::preference)
                 .thenComparing(this::missingTransactions)
@@ -61,6 +64,9 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         if (others.stream().allMatch(this::isTooNew) && !isTooNew(best)) {
             return ReadinessText.OLDEST_VERSION;
         }
+        if (others.stream().allMatch(this::lacksTls) && !lacksTls(best)) {
+            return ReadinessText.OFFERS_TLS;
+        }
         if (placement().preferred().contains(best)) {
             return "preferred";
         }
@@ -79,6 +85,14 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         return view.results()
                 .anyMatch(
                         other -> other.isReachable() && other.server().flavor().isOlderThan(flavor));
+    }
+
+    /** Whether it offers no TLS, although another replica requires that of its source. */
+    public boolean lacksTls(HostPort server) {
+        return status(server).settings().containsKey(SourceTls.NOT_OFFERED)
+                && view.reachable().stream()
+                        .anyMatch(other -> !other.equals(server)
+                                && SourceTls.of(status(other)).isEnabled());
     }
 
     /** The lower, the better. */

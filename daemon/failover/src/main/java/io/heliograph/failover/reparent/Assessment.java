@@ -384,6 +384,9 @@ public record Assessment(
     private List<Warning> warnings(Candidates candidates, List<HostPort> safe) {
         List<Warning> warnings = new ArrayList<>();
         handicaps().forEach(handicap -> warnings.add(new Warning(handicap.message())));
+        safe.stream()
+                .filter(new Ranking(cluster, view)::lacksTls)
+                .forEach(server -> warnings.add(new Warning(ReadinessText.lacksTls(server))));
         Placement placement = cluster.monitoring().orElseThrow().placement();
         List<HostPort> live = replicas()
                 .filter(server -> isAsynchronous()

@@ -1,5 +1,7 @@
 package io.heliograph.failover.plan;
 
+import io.heliograph.failover.db.SourceTls;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Master;
@@ -33,6 +35,10 @@ class RankingTest {
             new HashMap<>(Map.of(FAR, replica("8.0.33", 100, 0), NEAR, replica("8.0.33", 100, 0)));
 
     private static ProbeResult replica(String version, int transactions, int lagSeconds) {
+        return replica(Map.of("version", version), transactions, lagSeconds);
+    }
+
+    private static ProbeResult replica(Map<String, String> settings, int transactions, int lagSeconds) {
         GtidSet gtids = GtidSet.parse("one:1-" + transactions);
         ServerStatus.Source source =
                 new ServerStatus.Source("one", "db1", 3306, false, true, true, lagSeconds, gtids, "", null, false);
@@ -53,7 +59,7 @@ class RankingTest {
                         List.of(),
                         Map.of(),
                         null,
-                        Map.of("version", version)));
+                        settings));
     }
 
     /** The best replica, and the reason. */
@@ -111,5 +117,15 @@ class RankingTest {
     void when_the_other_replica_could_not_replicate_from_the_preferred_one_then_the_older_version_ranks_first() {
         view.put(FAR, replica("8.4.2", 101, 0));
         assertThat(best(Map.of(), FAR)).isEqualTo("db3:3306: the other servers can replicate from its version");
+    }
+
+    @Test
+    void when_the_other_replica_requires_tls_that_the_preferred_one_lacks_then_the_other_ranks_first() {
+        view.put(FAR, replica(Map.of("version", "8.0.33", SourceTls.NOT_OFFERED, "1"), 100, 0));
+        assertThat(best(Map.of(), FAR)).isEqualTo("db2:3306: preferred");
+
+        view.put(NEAR, replica(Map.of("version", "8.0.33", "source_tls.ssl", "Yes"), 100, 0));
+
+        assertThat(best(Map.of(), FAR)).isEqualTo("db3:3306: it offers the TLS that the replicas require");
     }
 }

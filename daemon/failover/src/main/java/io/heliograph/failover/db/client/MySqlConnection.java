@@ -261,7 +261,8 @@ final class MySqlConnection extends SqlConnection {
         int flags = FLAGS;
         int next = sequence + 1;
         ServerError refusal = refusalOfClearText("topology.mysql");
-        if (login.tls() != null && (capabilities & CLIENT_SSL) != 0) {
+        lacksTls = (capabilities & CLIENT_SSL) == 0;
+        if (login.tls() != null && !lacksTls) {
             flags |= CLIENT_SSL;
             send(connected, next++, header(connected, flags));
             startTls(connected, login.tls());

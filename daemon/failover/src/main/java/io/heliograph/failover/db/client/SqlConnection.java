@@ -67,6 +67,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** The version in the handshake of MySQL or MariaDB; empty before it, and for PostgreSQL. */
     volatile String version = "";
 
+    /** Whether that handshake has offered no TLS. */
+    volatile boolean lacksTls;
+
     final DatabaseLogin login;
     private final HostPort server;
     private final boolean isLoopback;

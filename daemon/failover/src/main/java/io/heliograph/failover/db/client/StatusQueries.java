@@ -353,6 +353,9 @@ final class StatusQueries {
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
         settings.put(ServerStatus.MAX_CONNECTIONS, role.getOrDefault("max_connections", ""));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
+        if (connection.lacksTls) {
+            settings.put(SourceTls.NOT_OFFERED, "1");
+        }
         String text = role.getOrDefault("settings", "");
         var variables = connection.variables;
         if (variables == null || !variables.getKey().equals(text)) {

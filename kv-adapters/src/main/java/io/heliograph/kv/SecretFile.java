@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The reader of all secret files. An instance is a secret in a file, reloaded when the file changes. {@link #get} checks the file's modification time at most once a
- * second. While the file is missing, unreadable or empty, the last secret stays valid.
+ * The reader of all secret files. An instance is a secret in a file, reloaded when the file changes. {@link #get}
+ * checks the file's modification time at most once a second. While the file is missing, unreadable or empty, the last
+ * secret stays valid.
  *
  * <p>Threads: any.
  */
@@ -37,7 +38,8 @@ public final class SecretFile implements Supplier<String> {
     /**
      * Reads the file for the first time.
      *
-     * @throws IOException as {@link #read}, and when the secret is empty or has characters that an HTTP header cannot hold
+     * @throws IOException as {@link #read}, and when the secret is empty or has characters that an HTTP header cannot
+     *     hold
      */
     public static SecretFile open(Path file) throws IOException {
         // before the content, so that a change in between is noticed
@@ -48,7 +50,8 @@ public final class SecretFile implements Supplier<String> {
     }
 
     /**
-     * Returns the secret in a regular file: its UTF-8 text without a byte order mark and surrounding white space. It can be empty.
+     * Returns the secret in a regular file: its UTF-8 text without a byte order mark and surrounding white space. It
+     * can be empty.
      *
      * @throws IOException with one line that names the file and the cause, and never quotes the content
      */

@@ -164,10 +164,10 @@ class ArchitectureTest {
             daemon.admin: kv net command command.failover fsm raft core.auth core.config core.group core.masters
                 failover.detect failover.explain failover.model failover.preflight failover.roles failover.runtime
                 failover.topology daemon.json
-            daemon.cli: kv net command command.failover command.remedy raft core.auth core.config core.delivery
-                core.log core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
+            daemon.cli: kv net command command.failover command.remedy raft core.auth core.config core.delivery core.log
+                core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
                 daemon.cli.terminal daemon.http.server daemon.init daemon.json daemon.node daemon.orchestrator
-            daemon.cli.client: net raft.net core.config core.text daemon.cli.terminal
+            daemon.cli.client: kv net raft.net core.config core.text daemon.cli.terminal
             daemon.cli.terminal: core.text
             daemon.debug: kv net command.failover fsm core.config core.log core.text failover.db failover.model
                 failover.runtime
@@ -189,12 +189,12 @@ class ArchitectureTest {
                 daemon.notify
             daemon.http.write: kv net command fsm raft core.auth core.condition core.config core.delivery core.group
                 core.masters failover.explain daemon.health daemon.http.server daemon.json
-            daemon.init: kv net core.auth core.config
+            daemon.init: kv kv.consul kv.etcd kv.zookeeper net core.auth core.config
             daemon.json:
             daemon.metrics: kv net command.failover fsm raft core.condition core.config core.delivery core.log core.text
                 failover.model daemon.health
-            daemon.node: kv net command command.remedy fsm raft raft.atomix raft.net core.condition core.config
-                core.delivery core.log core.stores daemon.metrics
+            daemon.node: kv net command command.remedy fsm raft raft.atomix raft.atomix.snapshot raft.net core.auth
+                core.condition core.config core.delivery core.log core.stores daemon.metrics
             daemon.notify: kv net command command.failover command.remedy fsm raft core.condition core.config core.group
                 core.masters core.process core.text failover.explain daemon.health
             daemon.orchestrator: kv core.auth core.config core.text

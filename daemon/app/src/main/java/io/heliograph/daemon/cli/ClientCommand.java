@@ -19,7 +19,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Base class of commands that send requests to a node. Options default to those of the parent command ({@code leader}
- * of {@code leader transfer}), then to the environment, then to the user's settings, then to the files of this machine's node.
+ * of {@code leader transfer}), then to the environment, then to the user's settings, then to the files of this
+ * machine's node.
  */
 abstract class ClientCommand extends CliCommand {
 

@@ -23,7 +23,8 @@ import java.util.Optional;
 record LocalNodeAccess(Endpoint own, List<Endpoint> members, Optional<Path> ca, Optional<Path> tokenFile) {
 
     /**
-     * Reads only the keys that it needs, because an operator must be able to query a node whose file has a mistake elsewhere.
+     * Reads only the keys that it needs, because an operator must be able to query a node whose file has a mistake
+     * elsewhere.
      *
      * @return empty if this user cannot read such a configuration
      */

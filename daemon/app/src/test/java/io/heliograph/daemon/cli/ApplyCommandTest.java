@@ -162,7 +162,7 @@ class ApplyCommandTest {
                         "yaml:8: clusters.orders.servers: lists db3:3306 twice",
                         "yaml:9: clusters.orders.cooldwn: is not a known key; did you mean 'cooldown'?",
                         "yaml:10: clusters.orders.max-data-loss: should be a time from 3s to 50s, such as 5s, or none, not",
-                        "yaml:11: clusters.orders.auto-failover: 'maybe' is not one of",
+                        "yaml:11: clusters.orders.auto-failover: should be true or false, not 'maybe'",
                         "yaml:12: clusters.orders.same-dc-only: needs the data centre of every server",
                         "yaml:15: clusters.orders.prefer: names db9:3306",
                         "yaml:16: clusters.orders.master: does not belong in the file",

@@ -129,7 +129,8 @@ public record Configuration(
      * @param requestTimeout How long a write may wait for a majority of the nodes to commit it.
      * @param auth Authentication of the API. Set `tokens-file`, or write `none` to give every client full access. If
      *     you do neither, `http.listen` must be a loopback address.
-     * @param tls TLS for the API. Set `certificate` and `key`, or write `none` to let tokens cross the network in clear. If you do neither, a node that takes tokens beyond loopback reports a problem.
+     * @param tls TLS for the API. Set `certificate` and `key`, or write `none` to let tokens cross the network in
+     *     clear. If you do neither, a node that takes tokens beyond loopback reports a problem.
      * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state.
      *     orchestrator's own clients send such requests. Of Heliograph's commands, only `heliograph -c api` does.
      * @param hosts Other host names under which clients reach this node, such as the name of a proxy. A node without

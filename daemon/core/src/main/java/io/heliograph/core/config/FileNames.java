@@ -9,7 +9,8 @@ public final class FileNames {
     private FileNames() {}
 
     /**
-     * Resolves a name against a directory. A leading {@code ~} is not expanded, because the service and the operator who checks its files have different home directories. If a file has that literal name, it stays in use.
+     * Resolves a name against a directory. A leading {@code ~} is not expanded, because the service and the operator
+     * who checks its files have different home directories. If a file has that literal name, it stays in use.
      *
      * @throws IllegalArgumentException with one line if the name is no valid path, or is new and begins with {@code ~}
      */

@@ -76,7 +76,8 @@ public final class Section {
     }
 
     /**
-     * Adds the keys of the blocks under {@code <<} that are not set yet (https://yaml.org/type/merge.html). SnakeYAML would merge before {@link ConfigurationSource} has limited the size of the result.
+     * Adds the keys of the blocks under {@code <<} that are not set yet (https://yaml.org/type/merge.html). SnakeYAML
+     * would merge before {@link ConfigurationSource} has limited the size of the result.
      */
     private void merge(MappingNode mapping) {
         for (NodeTuple tuple : mapping.getValue()) {

@@ -261,7 +261,10 @@ final class MasterAddresses {
         resolvedBefore.put(host, addresses);
     }
 
-    /** The newest published addresses of the masters on these hosts, or else what this node has resolved for earlier ones. */
+    /**
+     * The newest published addresses of the masters on these hosts, or else what this node has resolved for earlier
+     * ones.
+     */
     private Map<String, ResolvedAddresses> knownAddresses(Set<String> hosts) {
         Map<String, ResolvedAddresses> known = new HashMap<>();
         hosts.forEach(host -> known.put(host, resolvedBefore.getOrDefault(host, NONE)));

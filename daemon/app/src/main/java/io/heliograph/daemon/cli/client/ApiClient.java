@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * it has no quorum or has not caught up, and, for reads, when no response arrived. It never retries a write whose
  * outcome is unknown.
  *
- * <p>Credentials go to an {@code http} endpoint only after the liveness check, which carries none, has shown that the server does not expect TLS. That server's {@code http.tls} decides whether clear text is permitted.
+ * <p>Credentials go to an {@code http} endpoint only after the liveness check, which carries none, has shown that the
+ * server does not expect TLS. That server's {@code http.tls} decides whether clear text is permitted.
  *
  * <p>Every write carries a <i>stamp</i>, the group's clock as a node has read it just before. With it, the group can
  * refuse a write that arrives after this client has timed out, and after a later write.

@@ -29,6 +29,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.io.Connection;
+import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.server.Handler;
 import org.eclipse.jetty.server.HttpStream;
 import org.eclipse.jetty.server.Request;
@@ -450,6 +451,12 @@ public final class RequestDispatcher extends Handler.Abstract {
         @Override
         public boolean handle(Request request, Response response, Callback callback) {
             int status = response.getStatus();
+            if (status == 500 && request.getAttribute(ERROR_EXCEPTION) instanceof EofException ended) {
+                // the server is stopping. That is no fault, and the request's outcome is as unknown as after a crash
+                request.getConnectionMetaData().getConnection().getEndPoint().close(ended);
+                callback.succeeded();
+                return true;
+            }
             Object message = request.getAttribute(ERROR_MESSAGE);
             // Jetty checks the path last: 400 means that the request is HTTP, but its path is ambiguous or undecodable
             ProblemKind kind = status == 400 ? ProblemKind.BAD_REQUEST : ProblemKind.NOT_HTTP;

@@ -7,6 +7,7 @@ import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.config.Defaults;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.testing.Patience;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.channels.SelectionKey;
@@ -17,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import org.eclipse.jetty.io.EofException;
 import org.eclipse.jetty.io.ManagedSelector;
 import org.eclipse.jetty.io.SocketChannelEndPoint;
+import org.eclipse.jetty.server.Handler;
+import org.eclipse.jetty.server.Request;
+import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.server.Server;
 import org.eclipse.jetty.server.ServerConnector;
 import org.eclipse.jetty.util.Callback;
@@ -59,6 +63,27 @@ class RequestDispatcherTest {
             stopping.start();
             await().atMost(TIMEOUT).until(server::isStopped);
             assertThat(dispatcher.pending()).isZero();
+        }
+    }
+
+    @Test
+    void when_jetty_ends_a_request_because_it_stops_then_the_client_gets_no_internal_error() throws Exception {
+        Server server = new Server(new InetSocketAddress("127.0.0.1", 0));
+        server.setErrorHandler(new RequestDispatcher.JettyErrorHandler());
+        server.setHandler(new Handler.Abstract() {
+            @Override
+            public boolean handle(Request request, Response response, Callback callback) {
+                callback.failed(new EofException());
+                return true;
+            }
+        });
+        server.start();
+        try (Socket socket = new Socket("127.0.0.1", server.getURI().getPort())) {
+            socket.getOutputStream().write("GET /v1/node HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+
+            assertThat(socket.getInputStream()).isEmpty();
+        } finally {
+            server.stop();
         }
     }
 

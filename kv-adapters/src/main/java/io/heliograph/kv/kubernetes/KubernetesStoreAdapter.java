@@ -1,8 +1,10 @@
 package io.heliograph.kv.kubernetes;
 
+import com.google.common.collect.Lists;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Fences;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.ReadLimitExceededException;
@@ -36,8 +38,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import com.google.common.collect.Lists;
-import io.heliograph.kv.ErrorMessages;
 import org.jspecify.annotations.Nullable;
 
 /**

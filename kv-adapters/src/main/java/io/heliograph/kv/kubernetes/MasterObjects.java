@@ -15,6 +15,7 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.ServiceNames;
 import io.heliograph.net.HostLocal;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.commons.lang3.StringUtils;
-import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**

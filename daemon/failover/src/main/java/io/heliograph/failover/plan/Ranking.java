@@ -1,12 +1,11 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.failover.db.SourceTls;
-
 import io.heliograph.command.failover.Placement;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.OrdinaryProgress;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.db.SourceTls;
 import io.heliograph.failover.explain.ReadinessText;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;

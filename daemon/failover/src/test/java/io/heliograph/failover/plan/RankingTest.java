@@ -1,7 +1,5 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.failover.db.SourceTls;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Master;
@@ -12,6 +10,7 @@ import io.heliograph.command.failover.Placement;
 import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.db.SourceTls;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;

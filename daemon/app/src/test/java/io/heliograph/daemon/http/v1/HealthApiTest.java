@@ -1,12 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.health.NamedMaster;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.fakes.StateMachineFixture;
+import io.heliograph.daemon.health.NamedMaster;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;

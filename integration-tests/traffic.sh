@@ -6,6 +6,8 @@
 #   integration-tests/traffic.sh --promotions [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --partition plain|query-timeout|shutdown|vanished [--repeat N] [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --heal killed|hung|disk|route [--far] [--repeat N] [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --heal hiccups [--far] [--seed N] [--minutes M] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --dark 2+1+1|2+2+1|1+1+1|1+1 [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --upgrade [--former COMMIT|DIRECTORY] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
@@ -20,8 +22,8 @@
 #   --hook       the promotion script calls heliograph-publish; otherwise, the nodes detect the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent, --endurance, --partition, --dark, --pools or --production: mariadb (default), mariadb-11.8 (not with
-#                --endurance, --partition or --dark), mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent, --endurance, --partition, --heal, --dark, --pools or --production: mariadb (default), mariadb-11.8
+#                (not with --endurance, --partition, --heal or --dark), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script sends the master to all Consuls with curl, and a timeout of 2 s
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -68,6 +70,14 @@
 #   shutdown       on MySQL, the isolated master is restarted cleanly after twenty seconds
 #   vanished       a frozen replica vanishes first. After the failover, it thaws beside the old master, while the nodes have no quorum
 #
+# --heal times how long writes stop, for a direct client and through HAProxy, and prints the medians beside the target. A missed target
+# does not fail the run. --far adds round trips of 70 ms. The last line and the exit code are those of --endurance. It also needs cc.
+#
+#   killed, hung  the master gets SIGKILL or SIGSTOP
+#   disk          the master's fsync hangs
+#   route         in a pair, the data centre of the replica and the leader loses its route to the master
+#   hiccups       pauses of the master of up to 2 s, 25 % packet loss, fsyncs of 5 s and busy cores; a failover fails the run
+#
 # --dark takes the number of servers in each data centre, and puts round trips of 70 ms between the data centres. The leader's data centre
 # goes dark and returns twice: by a partition, and by a power cut. The run prints each time beside its target. A missed target does not
 # fail the run. The last line and the exit code are those of --endurance. It also needs cc and /dev/net/tun.
@@ -108,6 +118,8 @@ minutes=2
 repeat=1
 rounds=
 partition=
+heal=
+far=no
 layout=
 upgrade=no
 former=
@@ -128,7 +140,7 @@ options=()
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --repeat | --endurance | --partition | --dark | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --repeat | --endurance | --partition | --heal | --dark | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
     --minutes | --repeat | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
     --steps | --rows) production_option="$1" ;;&
     --endurance)
@@ -141,6 +153,12 @@ while [ $# -gt 0 ]; do
       partition="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
+    --heal)
+      [[ "$2" =~ ^(killed|hung|disk|route|hiccups)$ ]] || fail "--heal must be killed, hung, disk, route or hiccups, not '$2'"
+      heal="$2" practice=reparent
+      options+=("$1" "$2") && shift
+      ;;
+    --far) far=yes ;;
     --dark)
       [[ "$2" =~ ^(2\+[12]|1\+1|1)\+1$ ]] || fail "--dark must be 2+1+1, 2+2+1, 1+1+1 or 1+1, not '$2'"
       layout="$2" practice=reparent
@@ -193,6 +211,14 @@ if [ -n "$partition" ]; then
   [[ "$partition" != query-timeout || "$server" = mariadb ]] || fail "--partition query-timeout needs --server mariadb"
   [[ "$partition" != shutdown || "$server" = mysql-* ]] || fail "--partition shutdown needs MySQL, such as --server mysql-8.4"
 fi
+if [ -n "$heal" ]; then
+  [[ -z "$rounds" && "$scenario_option" =~ ^(--repeat|--minutes)?$ ]] || fail "--heal excludes ${scenario_option:---endurance}"
+  [[ -z "$partition$layout" && "$pools$production$upgrade" = nonono ]] ||
+    fail "--heal excludes --partition, --dark, --pools, --production and --upgrade"
+  [ "$server" != mariadb-11.8 ] || fail "--heal excludes --server $server: it rebuilds with the installed mariadb-backup"
+elif [ "$far" = yes ]; then
+  fail "--far needs --heal"
+fi
 if [ -n "$layout" ]; then
   [ -z "$rounds$scenario_option" ] || fail "--dark excludes ${scenario_option:---endurance}"
   [[ -z "$partition" && "$pools" = no && "$production" = no && "$upgrade" = no ]] ||
@@ -218,7 +244,7 @@ fi
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent or --production, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb(-11\.8)?|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mariadb-11.8, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --partition, --dark, --pools or --production"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --partition, --heal, --dark, --pools or --production"
 [ "$server" != mariadb-11.8 ] || [ -z "$rounds" ] || fail "--endurance excludes --server $server: it rebuilds with the installed mariadb-backup"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
@@ -231,13 +257,14 @@ for tool in ip nft haproxy; do
 done
 [ "$production" = no ] || hash sysbench cc 2>/dev/null || fail "needs sysbench and cc; run integration-tests/install-servers.sh sysbench cc"
 [[ "$practice" != hook && "$practice" != common ]] || hash curl 2>/dev/null || fail "needs curl; run integration-tests/install-servers.sh curl"
-[ -z "$layout$partition" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
+[ -z "$layout$partition$heal" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
 length="$minutes minutes"
 [ -z "$layout" ] || length="dark ($layout)"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
 [ "$promotions" = no ] || length=promotions
 [ -z "$partition" ] || length="partition ($partition)"
+[ -z "$heal" ] || length="heal ($heal)"
 [ "$upgrade" = no ] || length="upgrade from $former"
 [ "$production" = no ] || length=production
 printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"
@@ -262,10 +289,18 @@ make_namespaces 3 || fail "cannot create network namespaces"
 java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
 launcher=("$java")
-if [[ "$production" = yes || -n "$layout$partition" ]]; then
+if [[ "$production" = yes || "$far" = yes || -n "$layout$partition" ]]; then
   add_distance 3 70 || fail "cannot delay the packets between the data centres"
+fi
+if [[ "$production" = yes || -n "$layout$partition$heal" ]]; then
   # One disk cannot flush the commits of three busy servers. This mount is private to "ip netns exec", and ends with the run.
   launcher=(sh -c 'mount -t tmpfs traffic /dev/shm && exec "$@"' sh "$java" -Djava.io.tmpdir=/dev/shm)
+fi
+if [ -n "$heal" ]; then
+  # another run may have loaded the library
+  cc -shared -fPIC -O2 -o "$here/target/faults-$$.so" "$here/src/test/native/faults.c" -ldl || fail "cannot compile faults.c"
+  mv "$here/target/faults-$$.so" "$here/target/disks.so"
+  launcher+=("-Dheliograph.faults.library=$here/target/disks.so")
 fi
 run_in_hub "${launcher[@]}" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \

@@ -8,7 +8,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [ha, raft, stores, interfaces, traffic, production, endurance, dark, overload, upgrade, newest-jdk, current-servers, containers, fresh-clone, release]
+        part: [ha, raft, stores, interfaces, traffic, production, endurance, healing, dark, overload, upgrade, newest-jdk, current-servers, containers, fresh-clone, release]
     runs-on: ubuntu-24.04
     # the servers and packages that the tests install are Debian's
     container: { image: "debian:12", options: --privileged --init }

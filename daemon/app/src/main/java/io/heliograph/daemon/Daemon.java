@@ -467,6 +467,7 @@ public final class Daemon implements AutoCloseable {
                         newer.warnings().stream(),
                         check.warnings().stream(),
                         controller.overload().stream(),
+                        controller.missingRoutes().stream(),
                         logins.blocked(probes).stream(),
                         UnencryptedSecret.condition(secrets).stream(),
                         notifier.warnings().stream(),

@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Makes the disk of a node slow or full, or shifts its clock, through a library that its process loads
+ * Makes the disk of a node or a server slow or full, or shifts its clock, through a library that its process loads
  * ({@code faults.c}).
  */
 public final class Impairment {
@@ -30,7 +30,7 @@ public final class Impairment {
     }
 
     /** Variables for the process of the node. */
-    static Map<String, String> environment(Path directory) {
+    public static Map<String, String> environment(Path directory) {
         return isPossible() ? environment(directory, Path.of(LIBRARY)) : Map.of();
     }
 

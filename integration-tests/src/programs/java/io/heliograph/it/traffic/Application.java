@@ -79,8 +79,12 @@ final class Application implements AutoCloseable {
      * keeps its connection while the server is read-only.
      */
     static Application beside(DataCentre server) {
+        return beside(server.number(), server);
+    }
+
+    static Application beside(int id, DataCentre server) {
         Duration pause = Duration.ofMillis(40);
-        return new Application(server.number(), directUrl(server), pause, pause, true, Duration.ZERO);
+        return new Application(id, directUrl(server), pause, pause, true, Duration.ZERO);
     }
 
     /** Starts an application with MySQL's own driver. A timeout of zero means none. */

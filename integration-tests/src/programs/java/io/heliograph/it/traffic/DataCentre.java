@@ -1,8 +1,10 @@
 package io.heliograph.it.traffic;
 
+import io.heliograph.it.faults.Impairment;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.HaProxy;
 import io.heliograph.it.servers.HaProxyGuide;
+import io.heliograph.it.servers.TestDirectory;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +24,8 @@ final class DataCentre implements AutoCloseable {
     private final int number;
     private final List<String> inside;
     private final List<Database> databases = new ArrayList<>();
+    private final TestDirectory directory = TestDirectory.create("disk");
+    private final Impairment disk = new Impairment(directory.path());
     private final ConsulServer consul;
     private @Nullable HaProxy proxy;
 
@@ -35,8 +39,11 @@ final class DataCentre implements AutoCloseable {
         inside = List.of("ip", "netns", "exec", namespaces + "-" + id(number));
         consul = ConsulServer.startAt(inside, host(number), id(number))
                 .orElseThrow(() -> new IllegalStateException("needs consul"));
+        List<String> withDisk = new ArrayList<>(inside);
+        withDisk.add("env");
+        Impairment.environment(directory.path()).forEach((name, value) -> withDisk.add(name + "=" + value));
         for (String host : hosts(number).subList(0, servers)) {
-            Database database = Database.start(settings, inside, host, number + 10 * databases.size());
+            Database database = Database.start(settings, withDisk, host, number + 10 * databases.size());
             databases.add(database);
             createSchema(database);
         }
@@ -86,6 +93,11 @@ final class DataCentre implements AutoCloseable {
 
     List<Database> databases() {
         return List.copyOf(databases);
+    }
+
+    /** Of its database servers. */
+    Impairment disk() {
+        return disk;
     }
 
     ConsulServer consul() {
@@ -147,5 +159,6 @@ final class DataCentre implements AutoCloseable {
         }
         databases.forEach(database -> database.process().close());
         consul.close();
+        directory.close();
     }
 }

@@ -371,7 +371,9 @@ abstract sealed class Database {
                     "grant replication client, replication slave, replication_slave_admin, system_variables_admin, connection_admin,"
                             + " system_user, process, reload, references on *.* to helio@'%'",
                     "grant select on performance_schema.replication_connection_configuration to helio@'%'",
-                    "grant select on performance_schema.replication_connection_status to helio@'%'");
+                    "grant select on performance_schema.replication_connection_status to helio@'%'",
+                    "grant select on performance_schema.user_variables_by_thread to helio@'%'",
+                    "grant select on performance_schema.error_log to helio@'%'");
             if (settings.isRebuilding()) {
                 // from the next start on, because the set-up has yet to write
                 database.run("set persist_only super_read_only = 1");

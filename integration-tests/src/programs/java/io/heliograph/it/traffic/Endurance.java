@@ -7,6 +7,7 @@ import io.heliograph.it.traffic.DataCentre.Row;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -28,7 +29,8 @@ import org.awaitility.core.ConditionTimeoutException;
  * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After
  * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
  * {@link RollingUpgrade} runs the same rounds and checks, between its own steps. {@link Partition} uses the
- * same cluster, with its own checks. {@link DataCentreLoss} has its own faults and layouts, and the same checks.
+ * same cluster, with its own checks. {@link DataCentreLoss}, {@link Healing} and {@link Hiccups} have their own faults,
+ * and the same checks.
  *
  * <p>The cluster has semi-sync, no cooldown, automatic rebuilds with the shipped hooks, and the accounts that
  * {@code heliograph generate sql} prints. A round that is stuck for four minutes fails the run. The table holds only
@@ -330,6 +332,14 @@ final class Endurance {
                     heliograph.checkRunning();
                     return condition.call();
                 });
+    }
+
+    void await(Duration time, long sinceMicros) {
+        await(
+                time.toSeconds() + " s",
+                () -> Duration.of(Application.now() - sinceMicros, ChronoUnit.MICROS)
+                                .compareTo(time)
+                        >= 0);
     }
 
     void stopApplications() {

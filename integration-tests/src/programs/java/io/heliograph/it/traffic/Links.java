@@ -38,12 +38,12 @@ final class Links {
             }
             """;
 
-    private static final String LIMIT =
+    private static final String IMPAIRMENT =
             """
             table ip partial {
               chain forward {
                 type filter hook forward priority 0;
-                ip saddr %s tcp sport %d meta length > 1000 quota over 2 mbytes counter drop;
+                %s;
               }
             }
             """;
@@ -78,7 +78,13 @@ final class Links {
 
     /** Lets the database of this data centre send only two more megabytes in large packets to the others. */
     void limit(DataCentre centre) {
-        Commands.run(List.of("nft", LIMIT.formatted(DataCentre.host(centre.number()), DataCentre.DATABASE_PORT)));
+        impair("ip saddr %s tcp sport %d meta length > 1000 quota over 2 mbytes counter drop"
+                .formatted(DataCentre.host(centre.number()), DataCentre.DATABASE_PORT));
+    }
+
+    /** Applies rules of nftables to the packets between the data centres, until {@link #repair}. */
+    void impair(String rules) {
+        Commands.run(List.of("nft", IMPAIRMENT.formatted(rules)));
     }
 
     boolean hasReachedLimit() {
@@ -88,7 +94,7 @@ final class Links {
                 .find();
     }
 
-    void removeLimit() {
+    void repair() {
         Commands.run(List.of("nft", "delete", "table", "ip", "partial"));
     }
 

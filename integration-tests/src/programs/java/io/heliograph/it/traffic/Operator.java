@@ -296,7 +296,7 @@ final class Operator {
                         .as("the replicas have a part of the transaction, which is: %s", outcome.getNow("running"))
                         .isTrue());
         old.database().process().stop();
-        links.removeLimit();
+        links.repair();
     }
 
     private boolean reparents() {

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -99,7 +98,7 @@ final class Partition implements AutoCloseable {
                     Application.withConnectorJ(id, old.database().address(), kind.socketTimeout, kind.queryTimeout));
         }
         endurance.awaitWrites(clients);
-        await(WARM_UP, Application.now());
+        endurance.await(WARM_UP, Application.now());
         if (kind == Kind.VANISHED) {
             freezeUntilVanished(replica);
         }
@@ -108,7 +107,7 @@ final class Partition implements AutoCloseable {
         if (kind == Kind.VANISHED) {
             thawWithoutQuorum(replica, old);
         } else {
-            await(CUT_TIME, cutMicros);
+            endurance.await(CUT_TIME, cutMicros);
             if (kind == Kind.SHUTDOWN) {
                 old.run("shutdown"); // the supervisor starts it again
                 endurance.await("the restart of the old master", () -> isReadOnly(old));
@@ -153,7 +152,7 @@ final class Partition implements AutoCloseable {
         majority.forEach(heliograph::kill);
         links.heal();
         replica.database().process().resume();
-        await(RETURN_TIME, Application.now());
+        endurance.await(RETURN_TIME, Application.now());
         String error = replica.query("show replica status", "Last_IO_Error");
         System.out.println("the thawed replica reports: " + error);
         majority.forEach(heliograph::restart);
@@ -165,14 +164,6 @@ final class Partition implements AutoCloseable {
         } catch (SQLException e) {
             return false;
         }
-    }
-
-    private void await(Duration time, long sinceMicros) {
-        endurance.await(
-                time.toSeconds() + " s",
-                () -> Duration.of(Application.now() - sinceMicros, ChronoUnit.MICROS)
-                                .compareTo(time)
-                        >= 0);
     }
 
     private JsonNode lastChange() {

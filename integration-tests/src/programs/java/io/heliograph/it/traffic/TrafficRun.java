@@ -32,7 +32,7 @@ public final class TrafficRun {
 
     /**
      * Exit codes: 0 if no proxy misrouted a row, no wrong master was published, and everything recovered;
-     * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
+     * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, {@code --heal} or
      * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
      * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}; with
      * {@code --dark}, {@link DataCentreLoss}; with {@code --promotions}, {@link Promotions#run}.
@@ -54,12 +54,15 @@ public final class TrafficRun {
                 options.containsKey("--endurance")
                         || options.containsKey("--upgrade-to")
                         || options.containsKey("--partition")
+                        || options.containsKey("--heal")
                         || options.containsKey("--dark"),
                 options.containsKey("--production"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
-            String[] layout = options.getOrDefault("--dark", isPromoting ? Promotions.LAYOUT : "1+1+1")
+            String[] layout = options.getOrDefault(
+                            "--dark",
+                            isPromoting ? Promotions.LAYOUT : "route".equals(options.get("--heal")) ? "1+1" : "1+1+1")
                     .split("\\+", -1);
             List<DataCentre> centres = new ArrayList<>();
             for (int number = 1; number <= CENTRES; number++) {
@@ -110,6 +113,16 @@ public final class TrafficRun {
         }
         if (options.containsKey("--dark")) {
             return endurance.run(new DataCentreLoss(centres, links, heliograph, supervisor, endurance));
+        }
+        if ("hiccups".equals(options.get("--heal"))) {
+            Duration length = Duration.ofSeconds((long) (Double.parseDouble(options.get("--minutes")) * 60));
+            Random random = new Random(Long.parseLong(options.get("--seed")));
+            return endurance.run(new Hiccups(length, random, centres, links, heliograph, endurance));
+        }
+        if (options.containsKey("--heal")) {
+            Healing.Fault fault = Healing.Fault.parse(options.get("--heal"));
+            int rounds = Integer.parseInt(options.get("--repeat"));
+            return endurance.run(new Healing(fault, rounds, centres, links, heliograph, supervisor, endurance));
         }
         if (options.containsKey("--upgrade-to")) {
             return endurance.run(

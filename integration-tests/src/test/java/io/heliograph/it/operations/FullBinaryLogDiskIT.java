@@ -38,7 +38,7 @@ class FullBinaryLogDiskIT {
         }
     }
 
-    /** MySQL's process list does not say why the commit hangs. */
+    /** Only MySQL's error log says why the commit hangs. */
     @Test
     void when_the_disk_of_mysql_is_full_and_the_client_has_left_then_writes_are_blocked() throws Exception {
         try (TestDirectory logs = TestDirectory.create("binlog");
@@ -46,7 +46,7 @@ class FullBinaryLogDiskIT {
                 MySqlServer server = MySqlServer.start(
                         MySqlServer.Release.V8_4, "--log-bin=" + logs.path().resolve("log"))) {
             assertThat(causeAfterFilling(disk, server.address(), server.jdbcUrl(), server.user(), server.password()))
-                    .isEqualTo(BlockedWrites.Cause.COMMIT);
+                    .isEqualTo(BlockedWrites.Cause.FULL_DISK);
         }
     }
 

@@ -7,6 +7,7 @@ import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Operation.Acks;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.Outcome.State;
+import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -314,7 +315,7 @@ abstract class OperationContract extends ServerContract {
         enableSemiSync();
         succeed(2, new Operation.ConfigureReplica(Acks.ON, true));
         commit(1);
-        Operation<Boolean> kill = new Operation.KillDumpThread(servers.address(2), List.of());
+        Operation<Boolean> kill = new Operation.KillDumpThread(servers.address(2), "", List.of());
         servers.freeze(2);
         try {
             CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
@@ -339,10 +340,28 @@ abstract class OperationContract extends ServerContract {
         HostPort replica = servers.address(2);
         HostPort other = new HostPort(replica.host(), 1);
 
-        assertThat(run(1, new Operation.KillDumpThread(replica, List.of(other))))
+        assertThat(run(1, new Operation.KillDumpThread(replica, "", List.of(other))))
                 .isEqualTo(Outcome.ok(false));
 
         assertThat(servers.read(1).semiSyncClients()).isOne();
+    }
+
+    @Test
+    void when_a_replica_comes_from_another_address_then_only_mysql_finds_its_dump_thread() {
+        enableSemiSync();
+        ServerStatus replica = servers.read(2);
+        HostPort translated = servers.address(1);
+        servers.freeze(2);
+        try {
+            assertThat(run(1, new Operation.KillDumpThread(translated, replica.id(), List.of(translated))))
+                    .isEqualTo(Outcome.ok(replica.flavor().hasUniqueId()));
+
+            servers.eventually(() -> assertThat(servers.read(1).semiSyncClients())
+                    .isEqualTo(replica.flavor().hasUniqueId() ? 0 : 1));
+        } finally {
+            servers.thaw(2);
+        }
+        servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
     }
 
     // ---- WriteMarker

@@ -115,7 +115,8 @@ final class RealPair implements ServerPair {
                             + " reload, event, system_user, "
                             + (release == Release.V8_0 ? "set_user_id" : "set_any_definer") + " on *.* to "
                             + MariaDbReplicas.ADMIN
-                            + "@'%'");
+                            + "@'%'",
+                    "grant select on performance_schema.user_variables_by_thread to " + MariaDbReplicas.ADMIN);
             servers.add(new Server(each, each.address(), each.jdbcUrl(), each.user(), each.password()));
         }
         return new RealPair(release, servers, () -> started.forEach(MySqlServer::close));

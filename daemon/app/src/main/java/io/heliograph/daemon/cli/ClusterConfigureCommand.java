@@ -112,7 +112,7 @@ final class ClusterConfigureCommand extends WriteCommand {
             names = "--failover-delay",
             paramLabel = "TIME|default",
             description = "How long the master must have been dead before an automatic failover starts, from"
-                    + " 1400ms (the default) to 10m.")
+                    + " 1400ms to 10m. The default is 1400ms, or 600ms after a proven crash of a protected master.")
     @Nullable
     String failoverDelay;
 

@@ -55,12 +55,12 @@ final class SetupScript {
 
     private static final String MONITOR_PRIVILEGES =
             "process|replication client|slave monitor|select on performance_schema\\.replication_(group_members|connection_(configuration|status))"
-                    + "|select on performance_schema\\.(metadata_locks|threads)";
+                    + "|select on performance_schema\\.(metadata_locks|threads|error_log)";
 
     private static final String ADMIN_PRIVILEGES = String.join(
             "|",
             MONITOR_PRIVILEGES,
-            "references|show databases|clone_admin|select on (performance_schema\\.\\*|mysql\\.(global_grants|role_edges|db|tables_priv))",
+            "references|show databases|clone_admin|select on (performance_schema\\.(\\*|user_variables_by_thread)|mysql\\.(global_grants|role_edges|db|tables_priv))",
             "reload|event|binlog monitor|replication slave",
             "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",

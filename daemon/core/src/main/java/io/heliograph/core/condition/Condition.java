@@ -54,6 +54,7 @@ public enum Condition {
     DISK_STALLED(Impact.LATE_MASTERS, "has a disk that hangs"),
     LEADER_UNREACHABLE(Impact.LATE_MASTERS, "cannot connect to the leader"),
     DNS_FAILURE(Impact.UNRELIABLE_LOOKUP, "has a problem with a host name"),
+    MISSING_ROUTES(Impact.NO_FAILOVER, "leads, but cannot reach a database server"),
     HOST_BLOCKED(Impact.NO_FAILOVER, "is blocked by a database server"),
     PROBES_LATE(Impact.NONE_YET, "is overloaded"),
     NOTIFICATIONS_FAILING(Impact.NONE_YET, "cannot deliver notifications"),

@@ -24,6 +24,7 @@ import io.heliograph.failover.control.step.Priority;
 import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.explain.ServerClauses;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.model.MasterEvidence;
@@ -47,6 +48,7 @@ import io.heliograph.failover.topology.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -125,6 +127,9 @@ final class ClusterController {
                 blockedCommits.onProbe(cluster, server, result.with(status), view);
                 spentMeasures.onProbe(cluster, server, status);
             });
+            if (probes.isStalled(server)) {
+                blockedCommits.onStall(cluster, server);
+            }
             if (server.equals(cluster.master().address())) {
                 reconciler.memory().silence().observeMaster(cluster, result, view);
             }
@@ -385,6 +390,8 @@ final class ClusterController {
     /** The inputs of all that this class contributes to a status, for a {@link Memo}. */
     Optional<Object> statusInputs() {
         return observer.cluster()
+                // the cost of the failover that is offered then depends on the age of the probes
+                .filter(cluster -> !probes.hasBlockedCommits(cluster.master().address()))
                 .flatMap(observer::assessmentInputs)
                 .map(inputs -> List.of(inputs, context.hasLostMajority(), fullServers(), acknowledgingNeighbours()));
     }
@@ -407,7 +414,8 @@ final class ClusterController {
     // ---- the leader
 
     /** One round of the {@link AdminLoop}. */
-    private void decide(Sample<Map<HostPort, Outcome<ServerStatus>>> reads) {
+    private void decide(Sample<Map<HostPort, Outcome<ServerStatus>>> responses) {
+        Sample<Map<HostPort, Outcome<ServerStatus>>> reads = responses.with(withoutStalled(responses.value()));
         RegisteredCluster cluster = observer.cluster().orElse(null);
         if (cluster == null) {
             close();
@@ -464,6 +472,7 @@ final class ClusterController {
                             observer.observations(cluster, reconciler.memory().markers()));
             Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
             HostPort old = reparent.from();
+            current.attempt().noteStall(probes.isStalled(old));
             current.attempt()
                     .setAddressesOfOldMaster(cluster.servers().stream()
                             .filter(server -> names.canonical(server).equals(old))
@@ -493,6 +502,15 @@ final class ClusterController {
         } else {
             close();
         }
+    }
+
+    /** See {@link Probes#isStalled}. Any statement that could fence such a server would hang. */
+    private Map<HostPort, Outcome<ServerStatus>> withoutStalled(Map<HostPort, Outcome<ServerStatus>> reads) {
+        Map<HostPort, Outcome<ServerStatus>> usable = new HashMap<>(reads);
+        usable.replaceAll((server, read) -> probes.isStalled(server) && read.value() != null
+                ? Outcome.failed(Outcome.State.UNREACHABLE, ServerClauses.DISK_STALLED)
+                : read);
+        return usable;
     }
 
     private Optional<Reparent> dueFailover(RegisteredCluster cluster, ClusterView view) {

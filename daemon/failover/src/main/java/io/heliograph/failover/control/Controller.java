@@ -73,9 +73,6 @@ public final class Controller {
     /** For the {@link WorkQueue}, a node counts as delayed for this long after its last delay. */
     private static final Duration RECENT_DELAY = Duration.ofSeconds(2);
 
-    /** Between two attempts of a leader without a login to transfer its leadership. */
-    private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
-
     /** A monitored cluster. */
     private static final class Entry {
         private RegisteredCluster cluster;
@@ -124,7 +121,6 @@ public final class Controller {
     // the earliest moment for each action; null for at once
     private @Nullable Moment scanAt;
     private @Nullable Moment tickAt;
-    private @Nullable Moment transferAt;
     /** The last {@link Effect.WakeAt} that has not been answered. */
     private @Nullable Moment wakeAt;
 
@@ -234,16 +230,6 @@ public final class Controller {
             } else if (context.hasCome(entry.refreshAt) && !outdated.contains(entry)) {
                 show(entry);
             }
-        }
-        if (context.isLeader() && !context.kinds().contains(Monitoring.Kind.MYSQL) && context.hasCome(transferAt)) {
-            context.state().clusters().toReconcile().stream().findFirst().ifPresent(cluster -> {
-                transferAt = context.moment().plus(TRANSFER_INTERVAL);
-                context.log(
-                        Level.WARN,
-                        "Cannot reparent " + cluster.alias()
-                                + " without a login (topology.mysql); transferring leadership");
-                context.emit(new Effect.TransferLeadership());
-            });
         }
     }
 

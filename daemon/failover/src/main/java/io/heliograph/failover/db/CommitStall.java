@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * no commit completes, while the process list keeps showing writes that wait. These need not be the same writes,
  * because clients time out and try again.
  *
- * <p>For each probe, call {@link #observe}, and then {@link #addWaiters} if it asks for that. All times are nanoseconds
- * of one monotonic clock.
+ * <p>For each probe, call {@link #observe}, and then {@link #addWaiters} if it asks for that and the query succeeds.
+ * All times are nanoseconds of one monotonic clock.
  *
  * <p><b>Threads:</b> not thread-safe.
  */
@@ -40,12 +40,16 @@ public final class CommitStall {
     /** Between two checks of an idle server. */
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
+    /** A cloud volume can hang for several seconds, and recover. */
+    public static final Duration DISK_STALLED_AFTER = Duration.ofSeconds(30);
+
     /**
      * @param beganAt when writes began to wait, at the latest
      * @param foundAt when they were first seen waiting
      * @param waiters the last ones that were seen
+     * @param causedAt since when they have had their present cause
      */
-    private record Stall(long beganAt, long foundAt, BlockedWrites waiters) {}
+    private record Stall(long beganAt, long foundAt, BlockedWrites waiters, long causedAt) {}
 
     private List<Object> progress = List.of();
     private long progressAt;
@@ -55,6 +59,7 @@ public final class CommitStall {
     private long activeAt;
 
     private int emptyChecks;
+    private String fsyncs = "";
     private @Nullable Stall stall;
 
     /**
@@ -107,13 +112,50 @@ public final class CommitStall {
                     now - progressAt,
                     Duration.ofSeconds(Math.max(1, waiters.seconds()) - 1L).toNanos());
             stall = stall == null
-                    ? new Stall(now - waited, now, waiters)
-                    : new Stall(stall.beganAt(), stall.foundAt(), waiters);
+                    ? new Stall(now - waited, now, waiters, now - waited)
+                    : new Stall(
+                            stall.beganAt(),
+                            stall.foundAt(),
+                            waiters,
+                            waiters.cause() == stall.waiters().cause() ? stall.causedAt() : now);
         }
+        return blockedWrites(now);
+    }
+
+    /** Records InnoDB's count of fsyncs, and returns whether it stands still. A disk that is only slow has no stall. */
+    public boolean addFsyncs(String count, long now) {
+        if (count.equals(fsyncs)) {
+            return true;
+        }
+        fsyncs = count;
+        progressAt = now;
+        if (stall != null && stall.waiters().cause() == BlockedWrites.Cause.COMMIT) {
+            stall = null;
+        }
+        return false;
+    }
+
+    /** What the last {@link #addWaiters} has found. It stays in force while the process list cannot be read. */
+    public @Nullable BlockedWrites blockedWrites(long now) {
         if (stall == null || activeAt - stall.foundAt() < BLOCKED_AFTER.toNanos()) {
             return null;
         }
         int seconds = (int) Duration.ofNanos(now - stall.beganAt()).toSeconds();
         return new BlockedWrites(stall.waiters().cause(), stall.waiters().clients(), seconds, 0);
+    }
+
+    /**
+     * Whether the last check has found commits that wait for the disk, and none has completed for {@link
+     * #DISK_STALLED_AFTER}.
+     *
+     * @param extra what a large transaction among them may need to be copied into the binary log. No server shows the
+     *     progress of that
+     */
+    public boolean isDiskStalled(Duration extra) {
+        return stall != null
+                && emptyChecks == 0
+                && stall.waiters().cause() == BlockedWrites.Cause.COMMIT
+                && checkedAt - stall.causedAt()
+                        >= DISK_STALLED_AFTER.plus(extra).toNanos();
     }
 }

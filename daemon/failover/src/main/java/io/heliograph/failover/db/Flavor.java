@@ -305,6 +305,18 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract List<String> heartbeatPrivileges();
 
     /**
+     * The query that has a row if the server has waited for disk space since its commits stopped; empty if the process
+     * list shows that.
+     */
+    public abstract Optional<String> fullDiskQuery(int secondsWithoutCommit);
+
+    /** What the {@link #fullDiskQuery} needs. */
+    public abstract List<String> fullDiskPrivileges();
+
+    /** What lets the admin user see which replica a dump thread serves; empty if only its host can show that. */
+    public abstract List<String> dumpThreadPrivileges();
+
+    /**
      * The statement after which a semi-sync receiver waits less long for a silent source when it is stopped; empty if
      * none helps.
      */

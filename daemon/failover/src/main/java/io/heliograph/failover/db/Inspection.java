@@ -66,6 +66,13 @@ public sealed interface Inspection<T> {
      */
     record DisconnectWaitingUsers() implements Inspection<Integer> {}
 
+    /**
+     * Disconnects the clients whose commits hang on a server with a stalled disk, and returns their number. When the
+     * disk returns, MariaDB would release these commits without an ACK if a client has cancelled one meanwhile. So it
+     * also begins no other write, and is read-only from then on.
+     */
+    record DisconnectStalledCommits() implements Inspection<Integer> {}
+
     /** Commits a transaction that changes no data on a writable master. Its ACK covers all earlier commits. */
     record RequestAck() implements Inspection<Boolean> {}
 

@@ -279,6 +279,21 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public Optional<String> fullDiskQuery(int secondsWithoutCommit) {
+        return Optional.empty();
+    }
+
+    @Override
+    public List<String> fullDiskPrivileges() {
+        return List.of();
+    }
+
+    @Override
+    public List<String> dumpThreadPrivileges() {
+        return List.of();
+    }
+
+    @Override
     public List<String> heartbeatPrivileges() {
         return List.of();
     }

@@ -273,6 +273,23 @@ final class MySqlFlavor extends Flavor {
                 join performance_schema.replication_connection_status using (channel_name) where channel_name = ''""");
     }
 
+    /** The server logs {@code EE_DISK_FULL_WITH_RETRY_MSG} when it begins to wait, and then every ten minutes. */
+    @Override
+    public Optional<String> fullDiskQuery(int secondsWithoutCommit) {
+        return Optional.of("select 1 from performance_schema.error_log where error_code = 'MY-000035'"
+                + " and logged > now() - interval " + (secondsWithoutCommit + 60L) + " second limit 1");
+    }
+
+    @Override
+    public List<String> fullDiskPrivileges() {
+        return List.of("select on performance_schema.error_log");
+    }
+
+    @Override
+    public List<String> dumpThreadPrivileges() {
+        return List.of("select on performance_schema.user_variables_by_thread");
+    }
+
     @Override
     public List<String> heartbeatPrivileges() {
         return List.of(

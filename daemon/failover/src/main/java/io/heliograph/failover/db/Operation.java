@@ -138,10 +138,13 @@ public sealed interface Operation<T> {
     record SetSemiSync(boolean isEnabled) implements Operation<Boolean> {}
 
     /**
-     * Kills the thread with which a master sends its binary log to a replica. Returns false, and kills nothing, unless
-     * exactly one such thread has the host of that replica, and none of the other replicas has that host.
+     * Kills the thread with which a master sends its binary log to a replica, and returns whether it has found one.
+     * MySQL knows the replica by its id, if the admin user may see that. Otherwise exactly one such thread must have
+     * the host of that replica, and none of the other replicas may have that host.
+     *
+     * @param id the replica's {@link ServerStatus#id}; empty if unknown
      */
-    record KillDumpThread(HostPort replica, List<HostPort> otherReplicas) implements Operation<Boolean> {}
+    record KillDumpThread(HostPort replica, String id, List<HostPort> otherReplicas) implements Operation<Boolean> {}
 
     /** Commits a transaction that changes no data, and returns the server's GTID set after it. */
     record WriteMarker() implements Operation<GtidSet> {}

@@ -31,6 +31,11 @@ public record ReplicationError(int number, boolean wasAhead, @Nullable Long retr
         return TOO_MANY_CONNECTIONS.contains(number);
     }
 
+    /** A server that is dying can still accept a connection, and then resets it. */
+    boolean isConnectFailure() {
+        return NO_CONNECTION.contains(number);
+    }
+
     boolean isTransient() {
         return NO_CONNECTION.contains(number) || isSourceFull();
     }

@@ -3,6 +3,7 @@ package io.heliograph.failover.db;
 import io.heliograph.command.failover.RelayLog;
 import io.heliograph.format.LocalOnly;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -96,6 +97,11 @@ public record ServerStatus(
     /** The key in {@link #settings} for the number of semi-sync ACKs that a MariaDB server has received. */
     public static final String RECEIVED_ACKS = "rpl_semi_sync_master_get_ack";
 
+    /** The key in {@link #settings} that is present if {@link #hasStalledDisk}. */
+    private static final String STALLED_DISK = "stalled_disk";
+
+    private static final String STALLED_SOURCE = "stalled_source";
+
     /** The keys in {@link #settings} for the limit and the number of connections. */
     public static final String MAX_CONNECTIONS = "max_connections";
 
@@ -147,8 +153,8 @@ public record ServerStatus(
         public enum Cause {
             FULL_DISK("its disk is full"),
             SEMI_SYNC_ACK("too few replicas send a semi-sync ACK"),
-            LOCK("a connection holds a global read lock, a backup lock or a table lock"),
-            COMMIT("commits to its binary log hang, as on a full or failing disk");
+            COMMIT("commits to its binary log hang, as on a full or failing disk"),
+            LOCK("a connection holds a global read lock, a backup lock or a table lock");
 
             private final String text;
 
@@ -231,6 +237,11 @@ public record ServerStatus(
             return !isStarted && !hasApplierError && cause != null && cause.isTransient();
         }
 
+        /** Whether the receiver's last attempt to connect found no server. */
+        public boolean hasFailedToConnect() {
+            return !isReceiving && cause != null && cause.isConnectFailure();
+        }
+
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
         public boolean awaitsFreeConnection() {
             return isStarted && !isReceiving && cause != null && cause.isSourceFull();
@@ -270,7 +281,8 @@ public record ServerStatus(
 
     /** Keeps only the identity, the GTID sets and the findings. */
     public ServerStatus withoutRole() {
-        return of(id, runId, starts, timeline, position, history).copy(false, List.of(), List.of(), findings, null);
+        return of(id, runId, starts, timeline, position, history)
+                .copy(false, List.of(), List.of(), findings, null, Map.of());
     }
 
     /** The status that it would have after a promotion without applying its relay log. */
@@ -279,11 +291,35 @@ public record ServerStatus(
     }
 
     public ServerStatus with(boolean writable, List<Source> from) {
-        return copy(writable, from, failoverWarnings, findings, blockedWrites);
+        return copy(writable, from, failoverWarnings, findings, blockedWrites, settings);
     }
 
     public ServerStatus with(@Nullable BlockedWrites clients) {
-        return copy(isWritable, sources, failoverWarnings, findings, clients);
+        return copy(isWritable, sources, failoverWarnings, findings, clients, settings);
+    }
+
+    /** See {@link CommitStall#isDiskStalled}. False in a status that another node has probed. */
+    public boolean hasStalledDisk() {
+        return settings.containsKey(STALLED_DISK);
+    }
+
+    public ServerStatus withStalledDisk() {
+        return withSettings(Map.of(STALLED_DISK, "1"));
+    }
+
+    /** The status without {@link #receiverProgress}: a stalled source still sends heartbeats and old events. */
+    public ServerStatus withStalledSource() {
+        return withSettings(Map.of(STALLED_SOURCE, "1"));
+    }
+
+    public boolean hasStalledSource() {
+        return settings.containsKey(STALLED_SOURCE);
+    }
+
+    private ServerStatus withSettings(Map<String, String> changed) {
+        Map<String, String> all = new HashMap<>(settings);
+        all.putAll(changed);
+        return copy(isWritable, sources, failoverWarnings, findings, blockedWrites, all);
     }
 
     /** Replaces the replication lag behind each source. */
@@ -311,7 +347,8 @@ public record ServerStatus(
             List<Source> from,
             List<String> warnings,
             Map<Prerequisite, String> found,
-            @Nullable BlockedWrites clients) {
+            @Nullable BlockedWrites clients,
+            Map<String, String> variables) {
         return new ServerStatus(
                 id,
                 runId,
@@ -328,7 +365,7 @@ public record ServerStatus(
                 warnings,
                 found,
                 clients,
-                settings);
+                variables);
     }
 
     /** The transactions that the server has committed. */
@@ -759,6 +796,9 @@ public record ServerStatus(
      *     not waiting for an event, as with a full disk
      */
     public Optional<String> receiverProgress() {
+        if (hasStalledSource()) {
+            return Optional.of("");
+        }
         boolean isListening = sources.size() == 1
                 && !received.isEmpty()
                 && AWAITING_EVENT.contains(settings.getOrDefault(RECEIVER_STATE, ""));
@@ -930,6 +970,12 @@ public record ServerStatus(
 
     /** Computes {@link #failoverWarnings} for the server's current role, and the {@link #findings}. */
     public ServerStatus withFailoverWarnings() {
-        return copy(isWritable, sources, ServerAdvice.failoverWarnings(this), Prerequisite.check(this), blockedWrites);
+        return copy(
+                isWritable,
+                sources,
+                ServerAdvice.failoverWarnings(this),
+                Prerequisite.check(this),
+                blockedWrites,
+                settings);
     }
 }

@@ -33,6 +33,8 @@ public final class Advice {
             "Until a replica is back, a crash of the master can lose acknowledged writes.";
 
     public static final Remedy WAIT = Remedy.of("Wait for it to complete.");
+    public static final Remedy REPAIR_ROUTES =
+            Remedy.of("Repair the routes or logins of one node. The leadership then moves there by itself.");
     public static final Remedy ADD_CPU = Remedy.of("Give the node more CPU, or raise topology.interval.");
     public static final Remedy AWAIT_FAILOVER = Remedy.of("Wait for the automatic failover.");
     public static final Remedy AWAIT_APPLIER = Remedy.of("Wait, and end any backup or lock that holds its applier up.");

@@ -23,6 +23,11 @@ public final class ConditionText {
     public static final String FAILOVER_UNAVAILABLE = "automatic failover is unavailable";
     public static final String NO_RESPONSE = "no response in time";
 
+    public static final String NO_BETTER_LEADER =
+            "only the leader changes servers, and no other node reaches all that it does, and more";
+
+    private static final int MAX_NAMED = 5;
+
     public static final String PROBES_LATE =
             "the node cannot keep up with its probes, so that conditions and failovers can be late";
     public static final String DEATH_UNCONFIRMED = "no replica is seen to have lost it, so it may be healthy";
@@ -150,5 +155,11 @@ public final class ConditionText {
 
     public static String failoversWait(int count) {
         return count == 1 ? "1 failover is waiting" : count + " failovers are waiting";
+    }
+
+    public static String lacksRoutes(String node, List<HostPort> servers) {
+        String named = servers.stream().limit(MAX_NAMED).map(HostPort::toString).collect(Collectors.joining(", "));
+        return "the node " + node + " cannot reach " + named
+                + (servers.size() > MAX_NAMED ? " and " + (servers.size() - MAX_NAMED) + " more" : "");
     }
 }

@@ -44,8 +44,8 @@ public final class RebuildText {
     public static final String CANNOT_CLONE = "is a MariaDB server, which has no clone plugin; use the rebuild hook";
     public static final String NO_REBUILD_HOOK = "no hook makes the copy: set hooks.rebuild on every node";
 
-    public static final String NO_HEALTHY_REPLICA =
-            "an automatic rebuild needs a healthy replica of the same release series as its donor";
+    public static final String NO_AUTOMATIC_DONOR =
+            "an automatic rebuild needs a donor of the same release series, and never erases the last other copy of the data";
     public static final String RESTORED = "the group was restored, and the operator has not confirmed its masters";
     public static final String STARTED_AUTOMATICALLY = "automatic rebuild started: the server cannot rejoin";
     public static final String NO_LONGER_AUTOMATIC =

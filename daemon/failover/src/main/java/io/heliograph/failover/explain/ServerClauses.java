@@ -41,6 +41,7 @@ public final class ServerClauses {
     public static final String APPLYING_RELAY_LOG = "is applying its relay log";
     public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";
     public static final String READ_ONLY = "is read-only";
+    public static final String DISK_STALLED = "its disk has stalled: commits hang, and none completes";
     public static final String UNMONITORED = "is not monitored";
     public static final String HAS_RIVAL = "was not seen to be promoted, and another server accepts writes";
     public static final String SUPERSEDED = "was superseded by a later promotion";

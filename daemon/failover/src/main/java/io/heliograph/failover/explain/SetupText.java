@@ -102,7 +102,7 @@ public final class SetupText {
     public static List<String> autoRebuildWarnings(RegisteredCluster cluster) {
         return cluster.servers().size() > 2
                 ? List.of()
-                : List.of("an automatic rebuild copies a healthy replica, and a pair has none after a failover;"
+                : List.of("an automatic rebuild never erases the last other copy of the data, as in a pair;"
                         + " add a third server, or rebuild the old master yourself");
     }
 }

@@ -5,6 +5,7 @@ import io.heliograph.net.HostPort;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The probe results of one node. Nodes exchange it.
@@ -21,6 +22,7 @@ import java.util.Set;
  * @param dataCentre its {@code node.data-centre}
  * @param isOverloaded whether it cannot keep up with its probes
  * @param semiSyncOff by alias, also for clusters that were not requested
+ * @param reach null from a node of format level 1
  */
 public record Report(
         Set<Monitoring.Kind> kinds,
@@ -33,7 +35,16 @@ public record Report(
         String node,
         String dataCentre,
         boolean isOverloaded,
-        Map<String, SemiSyncOff> semiSyncOff) {
+        Map<String, SemiSyncOff> semiSyncOff,
+        @Nullable Reach reach) {
+
+    /**
+     * What a node could work with as the leader.
+     *
+     * @param unreached the servers of all clusters whose last probe did not succeed
+     * @param nodes the voters that responded to its last round
+     */
+    public record Reach(Set<HostPort> unreached, Set<String> nodes) {}
 
     /** Adds the time that the request has taken to every age. That of {@link #semiSyncOff} must not be too high. */
     public Report olderBy(long millis) {
@@ -56,10 +67,11 @@ public record Report(
                 node,
                 dataCentre,
                 isOverloaded,
-                semiSyncOff);
+                semiSyncOff,
+                reach);
     }
 
-    /** Leaves out what concerns other clusters, and the three lists that schedule the rounds. */
+    /** Leaves out what concerns other clusters, and the lists that schedule the rounds and choose the leader. */
     public Report about(String alias) {
         return new Report(
                 kinds,
@@ -72,7 +84,8 @@ public record Report(
                 node,
                 dataCentre,
                 isOverloaded,
-                only(alias, semiSyncOff));
+                only(alias, semiSyncOff),
+                null);
     }
 
     private static <V> Map<String, V> only(String alias, Map<String, V> byAlias) {

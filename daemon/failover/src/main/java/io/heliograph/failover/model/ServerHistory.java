@@ -256,7 +256,7 @@ public record ServerHistory(
             HostPort source = isSourceUnknown ? entry.source : probe.source();
             // replication from another cluster does not count
             boolean isReceiving = probe.receiving() && (source == null || known.containsKey(source));
-            if (source != null && !source.equals(address)) {
+            if (source != null && !source.equals(address) && !probe.server().hasStalledSource()) {
                 recordSourceActivity(servers.get(source), entry, probe);
             }
             recordData(entry, probe, isReceiving, accepted(address, probe.server(), known), at);

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +52,7 @@ final class DoctorReplication {
                 .isPresent();
         List<Account> accounts = new ArrayList<>();
         clientAddresses().forEach((server, addresses) -> {
+            checkTranslation(server, addresses);
             if (addresses.isEmpty()) {
                 exam.add(server, Need.SWITCHOVER, State.UNKNOWN, "its host name cannot be resolved");
                 exam.needs(exam.master).gaps.add(server.host() + " cannot be resolved");
@@ -114,6 +116,26 @@ final class DoctorReplication {
         }
         if (!exists.orElse(isInUse)) {
             exam.needs(exam.master).accounts.add(account);
+        }
+    }
+
+    /** MariaDB knows a replica's dump thread only by its host. */
+    private void checkTranslation(HostPort server, List<String> addresses) {
+        List<String> own = ReplicationAccounts.clientAddresses(List.of(server), Set.of(), List.of())
+                .getOrDefault(server, List.of());
+        if (!addresses.equals(own)
+                && connections
+                        .get(exam.master)
+                        .last()
+                        .flavor()
+                        .dumpThreadPrivileges()
+                        .isEmpty()) {
+            exam.add(
+                    server,
+                    Need.AUTO_FAILOVER,
+                    State.WARNING,
+                    "connects to the master from another address, as through NAT; if it goes silent, automatic"
+                            + " failover is blocked for minutes, until the master drops its connection");
         }
     }
 

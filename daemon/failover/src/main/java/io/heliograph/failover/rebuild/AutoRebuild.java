@@ -8,6 +8,7 @@ import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.plan.Candidates;
+import io.heliograph.failover.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -79,18 +80,36 @@ public final class AutoRebuild {
     }
 
     /**
-     * Whether a healthy replica has the release series of this server. Any release counts while the server is down.
+     * Whether a healthy replica, or else a master that {@link #mayCopyMaster may be copied}, has the release series of
+     * this server. Any release counts while the server is down.
      *
      * @param view this node's own reads or probes, because only those have the release
      * @param millis the wall clock, in milliseconds since 1970
      */
     public static boolean hasDonor(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
         ProbeResult recipient = view.actual(server);
+        Candidates replicas = Candidates.forSwitchover(cluster, view, millis);
         return view.reachable().stream()
-                .filter(Candidates.forSwitchover(cluster, view, millis)::canBeCopied)
+                .filter(donor -> donor.equals(cluster.master().address())
+                        ? mayCopyMaster(cluster, view, server)
+                        : replicas.canBeCopied(donor))
                 .map(donor -> view.get(donor).server().flavor())
                 .anyMatch(donor ->
                         !recipient.isReachable() || recipient.server().flavor().acceptsCopyOf(donor, false));
+    }
+
+    /** Whether a third server keeps a copy of the data, if only a diverged one, while this one is erased. */
+    static boolean mayCopyMaster(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        HostPort master = cluster.master().address();
+        RoleState roles = cluster.roles();
+        return view.reachable().stream()
+                .filter(other -> !other.equals(master) && !other.equals(server))
+                .filter(other -> !roles.isOutOfService(other)
+                        && roles.runningRebuild(other).isEmpty())
+                .map(other -> view.get(other).server())
+                .anyMatch(copy -> !copy.executed().isEmpty()
+                        && !Replicas.isFromOtherCluster(
+                                roles, copy, view.get(master).server()));
     }
 
     /** Whether the server's last rebuild, if it has had one, has completed. */

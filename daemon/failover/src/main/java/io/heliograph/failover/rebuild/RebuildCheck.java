@@ -437,8 +437,10 @@ public final class RebuildCheck {
         Optional<HostPort> otherRecipient = roles.recipientOf(donor).filter(other -> !other.equals(server));
         if (donor.equals(server)) {
             return blocker(Kind.NO_DONOR, donor, RebuildText.OWN_DONOR);
-        } else if (donor.equals(master) && options.automaticAttempt() > 0) {
-            return Optional.of(new Blocker(Kind.NO_DONOR, RebuildText.NO_HEALTHY_REPLICA));
+        } else if (donor.equals(master)
+                && options.automaticAttempt() > 0
+                && !AutoRebuild.mayCopyMaster(cluster, view, server)) {
+            return Optional.of(new Blocker(Kind.NO_DONOR, RebuildText.NO_AUTOMATIC_DONOR));
         } else if (!donor.equals(master) && !replicas.canBeCopied(donor)) {
             return blocker(
                     Kind.NO_DONOR,

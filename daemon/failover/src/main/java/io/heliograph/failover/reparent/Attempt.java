@@ -83,6 +83,9 @@ public final class Attempt {
     /** The monitored addresses that last led to the old master, as its own does when a virtual one is published. */
     List<HostPort> addressesOfOldMaster = List.of();
 
+    /** Whether the old master has had a stalled disk, so that the nodes have disconnected its clients. */
+    boolean hasSeenStall;
+
     int clientChecks;
 
     private final long id;
@@ -203,6 +206,10 @@ public final class Attempt {
      */
     public void setBeingFenced(@Nullable HostPort server) {
         beingFenced = server;
+    }
+
+    public void noteStall(boolean isOldMasterStalled) {
+        hasSeenStall |= isOldMasterStalled;
     }
 
     public void setRefusingSince(@Nullable Moment moment) {

@@ -239,9 +239,14 @@ public final class LossMeasurement {
         boolean hasBlocked = Measure.COMMIT_BLOCK.isOn(old) && old.waitingCommits() + old.commitsWithoutAck() > 0;
         GtidSet beforeFence = hasBlocked ? writes.intersection(lastWritable.executed()) : writes;
         // no probe tells the writes of a later process from the commits that waited when the master crashed
-        boolean isMixed = failover.outcomeAtPromotion() instanceof LossOutcome.Kept
-                && !isExact
-                && seen.maxWaitingCommits() == null;
+        boolean hasLaterProcess = failover.outcomeAtPromotion() instanceof LossOutcome.Kept && !isExact;
+        // nor does a node that has started since know how many commits waited
+        boolean hasWaitedUnseen = lastWritable.id().isEmpty()
+                && Optional.ofNullable(cluster.reparentOrNull())
+                        .filter(last -> last.from().equals(failover.from())
+                                && last.baseline().semiSync().requiredAcks() > 0)
+                        .isPresent();
+        boolean isMixed = (hasLaterProcess || hasWaitedUnseen) && seen.maxWaitingCommits() == null;
         long completed = Math.max(isMixed ? 0 : seen.countCompleted(beforeFence), hasCompleted || hasReleased ? 1 : 0);
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),

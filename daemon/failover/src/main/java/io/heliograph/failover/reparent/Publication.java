@@ -158,12 +158,16 @@ final class Publication {
     }
 
     private NoLossProof beginProof() {
-        return NoLossProofs.begin(
+        NoLossProof proof = NoLossProofs.begin(
                 round.evidence(),
                 cluster.roles().of(old).runId(),
                 round.at(master).server(),
                 round.isReachable(old) || reparent.baseline().witnesses().contains(old),
                 !cluster.roles().all(ServerState::hasVanished).isEmpty());
+        // the commits of the disconnected clients raise the count when the disk returns, before any fence reads it
+        return round.attempt().hasSeenStall && proof instanceof NoLossProof.UntilFenced pending
+                ? new NoLossProof.UntilFenced(true, null, pending.hasIgnoredReplica())
+                : proof;
     }
 
     /** A replica that this failover has left unchecked or diverged can have extra transactions of the old master. */

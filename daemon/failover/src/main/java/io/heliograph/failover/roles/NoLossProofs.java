@@ -92,7 +92,14 @@ public final class NoLossProofs {
         RoleState next = current;
         for (HostPort server : current.all(ServerState::wasIgnoredByFailover)) {
             ServerState replica = current.of(server);
-            if (replica.isDiverged() && round.view().isReachable(server)) {
+            if (hasRestartedWithoutAcks(round, server)) {
+                NoLossProof shared = replica.formerSources().stream()
+                        .filter(old -> current.of(old).hasUnrefutedNoLossProof())
+                        .<NoLossProof>map(old -> new NoLossProof.Shared(old, ""))
+                        .findFirst()
+                        .orElse(replica.noLossProof());
+                next = next.with(server, its -> its.withIgnoredByFailover(false).with(shared));
+            } else if (replica.isDiverged() && round.view().isReachable(server)) {
                 // it may have acknowledged its extra transactions
                 next = next.with(server, its -> its.withIgnoredByFailover(false).with(new NoLossProof.Refuted(false)));
                 for (HostPort old : replica.formerSources()) {
@@ -109,6 +116,19 @@ public final class NoLossProofs {
             }
         }
         return next;
+    }
+
+    /**
+     * Such a replica can catch a commit of the returned old master before it is repointed, but has not acknowledged it.
+     * The old master's finding stays unknown.
+     */
+    private static boolean hasRestartedWithoutAcks(RoleRound round, HostPort server) {
+        String before = round.cluster().roles().of(server).runId();
+        ServerStatus status = round.at(server).server();
+        return round.view().isReachable(server)
+                && !before.isEmpty()
+                && !before.equals(status.runId())
+                && !status.maySendAcks();
     }
 
     /** Raises the alarm for each old master that has returned with writes which applications may have seen succeed. */

@@ -80,6 +80,7 @@ public final class VanishedReplicas {
                         round.master(),
                         new Operation.KillDumpThread(
                                 server,
+                                cluster.roles().of(server).identity().id(),
                                 cluster.servers().stream()
                                         .filter(other -> !other.equals(server) && !other.equals(round.master()))
                                         .toList())))

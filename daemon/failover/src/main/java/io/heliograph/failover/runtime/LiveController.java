@@ -161,6 +161,11 @@ public final class LiveController implements AutoCloseable {
                 .map(shown -> Conditions.ofOverloadedNode(shown.waitingFailovers()));
     }
 
+    /** The condition of a leader that lacks a route, and has no better successor; otherwise empty. Never blocks. */
+    public Optional<ActiveCondition> missingRoutes() {
+        return Conditions.ofMissingRoutes(environment.routes().missing());
+    }
+
     /** Types of database that this node has a login for. */
     public Set<Monitoring.Kind> kinds() {
         return settings.kinds().get();

@@ -94,6 +94,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final ElasticPool commitThreads = new ElasticPool("commit", 4);
 
     private volatile Effect.ShowOverload overload = new Effect.ShowOverload(false, 0);
+    private volatile Effect.ShowRoutes routes = new Effect.ShowRoutes(Map.of());
 
     /**
      * @param undelivered the stores of this node that do not have a cluster's newest keys
@@ -154,6 +155,10 @@ final class LiveEnvironment implements AutoCloseable {
         return overload;
     }
 
+    Effect.ShowRoutes routes() {
+        return routes;
+    }
+
     private Event.LeadershipChanged leadership() {
         long voters = log.members().stream().filter(GroupMember::voting).count();
         return new Event.LeadershipChanged(leaderTerm(), Math.toIntExact(voters));
@@ -198,8 +203,10 @@ final class LiveEnvironment implements AutoCloseable {
             hooks.kill(kill.alias());
         } else if (effect instanceof Effect.CancelRebuildJob cancel) {
             rebuilds.cancel(cancel.job());
-        } else if (effect instanceof Effect.TransferLeadership) {
-            transferLeadership();
+        } else if (effect instanceof Effect.ShowRoutes shown) {
+            routes = shown;
+        } else if (effect instanceof Effect.TransferLeadership transfer) {
+            log.transferLeadership(transfer.node(), TRANSFER_TIMEOUT);
         }
     }
 
@@ -358,15 +365,6 @@ final class LiveEnvironment implements AutoCloseable {
                         .map(store -> "the store " + store + " of " + self + " has not received the withdrawal of "
                                 + cluster.master().address()))
                 .orElse("");
-    }
-
-    /** To a voter that has a login: two without one would pass it back and forth. */
-    private void transferLeadership() {
-        reportsOfAll(Set.of()).thenAccept(reports -> reports.entrySet().stream()
-                .filter(each ->
-                        each.getKey().voting() && each.getValue().kinds().contains(Monitoring.Kind.MYSQL))
-                .findFirst()
-                .ifPresent(able -> log.transferLeadership(able.getKey().id(), TRANSFER_TIMEOUT)));
     }
 
     @Override

@@ -26,6 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -301,7 +302,7 @@ public record Conditions(
         } else if (!AutoRebuild.isExpected(cluster, server)) {
             return fault.withFact(RebuildText.NOT_AUTOMATIC);
         } else if (!hasDonor.test(server)) {
-            return fault.withFact(RebuildText.NO_HEALTHY_REPLICA);
+            return fault.withFact(RebuildText.NO_AUTOMATIC_DONOR);
         }
         return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
                 ? fault.withRemedy(Advice.AWAIT_AUTO_REBUILD)
@@ -394,6 +395,8 @@ public record Conditions(
         return Stream.concat(
                         blockers().stream()
                                 .filter(each -> isPausedByRestore || !isRestriction(each))
+                                // another node can see a replica lose the master a moment before this one does
+                                .filter(each -> each.kind() != Blocker.Kind.MASTER_REACHABLE || each.server() == null)
                                 .limit(1),
                         blockers().stream().filter(Conditions::isRestriction))
                 .distinct()
@@ -548,5 +551,17 @@ public record Conditions(
         return waitingFailovers == 0
                 ? late
                 : late.withFact(ConditionText.failoversWait(waitingFailovers)).withImpact(Impact.BRIEF_OUTAGE);
+    }
+
+    /** @param missing by node, the servers that only other nodes reach */
+    public static Optional<ActiveCondition> ofMissingRoutes(Map<String, List<HostPort>> missing) {
+        List<String> routes = missing.entrySet().stream()
+                .map(each -> ConditionText.lacksRoutes(each.getKey(), each.getValue()))
+                .toList();
+        return routes.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ActiveCondition.of(
+                                Condition.MISSING_ROUTES, ConditionText.NO_BETTER_LEADER, Advice.REPAIR_ROUTES)
+                        .withFacts(routes));
     }
 }

@@ -16,12 +16,15 @@ import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Readiness;
+import io.heliograph.failover.model.Report;
 import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -123,6 +126,8 @@ class ControllerTest {
     @Test
     void when_a_leader_has_no_login_then_it_transfers_leadership_only_for_a_cluster_that_needs_reconciling() {
         VirtualNode leader = new VirtualNode(Duration.ZERO);
+        leader.environment =
+                call -> call instanceof Call.AskPeers ask ? List.of(leader.ask(ask.query()), peerWithLogin()) : null;
         leader.setLeader(true);
         leader.add("orders", Monitoring.Kind.MYSQL, SERVERS);
         leader.runFor(Duration.ofSeconds(15));
@@ -132,7 +137,23 @@ class ControllerTest {
         leader.runFor(Duration.ofSeconds(15));
         assertThat(leader.effects)
                 .filteredOn(Effect.TransferLeadership.class::isInstance)
-                .hasSize(2);
+                .containsExactly(new Effect.TransferLeadership("dc2"), new Effect.TransferLeadership("dc2"));
+    }
+
+    private static Report peerWithLogin() {
+        return new Report(
+                Set.of(Monitoring.Kind.MYSQL),
+                Set.of(),
+                Set.of(),
+                Map.of(),
+                Map.of(),
+                Map.of(),
+                Set.of(),
+                "dc2",
+                "dc2",
+                false,
+                Map.of(),
+                null);
     }
 
     @Test

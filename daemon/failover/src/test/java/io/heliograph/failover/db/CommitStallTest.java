@@ -83,4 +83,34 @@ class CommitStallTest {
         }
         assertThat(probeAfter(interval, 1, -1)).isNull();
     }
+
+    @ParameterizedTest
+    @CsvSource({"5, false", "60, true"})
+    void when_writes_wait_inside_innodb_then_only_an_fsync_that_never_ends_is_a_stall(int fsync, boolean isStalled) {
+        ServerStatus master = ServerStatus.of("1", "1", GtidSet.NONE).with(true, List.of());
+        CommitStall stall = new CommitStall();
+        for (int second = 0; second < 59; second++) {
+            long now = Duration.ofSeconds(second).toNanos();
+            stall.observe(master, now);
+            boolean isHung = stall.addFsyncs(Integer.toString(second / fsync), now);
+            stall.addWaiters(isHung ? new BlockedWrites(BlockedWrites.Cause.COMMIT, 1, second, 0) : null, now);
+        }
+
+        assertThat(stall.isDiskStalled(Duration.ZERO)).isEqualTo(isStalled);
+    }
+
+    @Test
+    void when_commits_wait_for_the_disk_then_only_that_time_counts_towards_a_stall() {
+        ServerStatus master = ServerStatus.of("1", "1", GtidSet.NONE).with(true, List.of());
+        CommitStall stall = new CommitStall();
+        for (int second = 0; second <= 51; second++) {
+            long now = Duration.ofSeconds(second).toNanos();
+            assertThat(stall.isDiskStalled(Duration.ZERO)).isEqualTo(second == 51);
+            BlockedWrites.Cause cause = second < 20 ? BlockedWrites.Cause.LOCK : BlockedWrites.Cause.COMMIT;
+            stall.observe(master, now);
+            stall.addWaiters(new BlockedWrites(cause, 1, second, 0), now);
+        }
+
+        assertThat(stall.isDiskStalled(Duration.ofSeconds(5))).isFalse();
+    }
 }

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -181,6 +182,8 @@ class AdminConnectionsTest {
         read(master);
         master.fault = sql -> {
             if (!sql.equals("set global read_only = 1")) {
+                // a commit that outlives the kills still waits for its ACK
+                master.clients = sql.contains("where state like 'Waiting for semi-sync%'") ? 1 : 0;
                 return null;
             }
             await().until(() -> !master.isOn("rpl_semi_sync_master_enabled"));
@@ -192,6 +195,26 @@ class AdminConnectionsTest {
 
         assertThat(released).as("semi-sync was disabled").isDone();
         assertThat(master.isOn("rpl_semi_sync_master_enabled")).isTrue();
+    }
+
+    @Test
+    void when_a_fence_hangs_and_no_commit_waits_for_an_ack_then_semi_sync_stays_on() throws IOException {
+        start(true);
+        master.semiSync(true);
+        read(master);
+        List<String> statements = new CopyOnWriteArrayList<>();
+        master.fault = sql -> {
+            statements.add(sql);
+            if (sql.equals("set global read_only = 1")) {
+                await().during(Duration.ofSeconds(2)).until(() -> true);
+                return "error: lock wait timeout exceeded";
+            }
+            return null;
+        };
+
+        assertThat(execute(master, new Operation.Fence()).state()).isEqualTo(State.ERROR);
+
+        assertThat(statements).noneMatch(sql -> sql.contains("rpl_semi_sync_master_enabled = 0"));
     }
 
     @Test

@@ -136,7 +136,13 @@ final class SimConnections {
         long now = Duration.ofMillis(sim.now()).toNanos();
         CommitStall stall = stalls.computeIfAbsent(address, unused -> new CommitStall());
         BlockedWrites blocked = stall.observe(status, now) ? stall.addWaiters(server.waitingWrites(), now) : null;
-        return blocked == null ? status : status.with(blocked.withHolder(server.lockHolder));
+        if (blocked == null) {
+            return status;
+        }
+        ServerStatus waiting = status.with(blocked.withHolder(server.lockHolder));
+        return stall.isDiskStalled(Duration.ofMillis(server.largeTransactionMillis))
+                ? waiting.withStalledDisk()
+                : waiting;
     }
 
     void watchCommits(SimServer master) {
@@ -191,7 +197,7 @@ final class SimConnections {
                 () -> process.run(() -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
         Runnable read = () -> process.run(() -> inspect(server, SimServer::purged, done));
         long start = sim.now();
-        if (!server.listsBinaryLogs() || (server.isMariaDb() && server.isDiskFull())) {
+        if (!server.listsBinaryLogs() || (server.isMariaDb() && !server.canWriteToDisk())) {
             sim.after(QUERY_TIMEOUT_MILLIS, timeOut);
         } else if (server.isMariaDb() && server.waitingCommits() > 1) {
             // the read waits only for earlier commits (measured on 10.11, with 16 writers and round trips of 200 ms)

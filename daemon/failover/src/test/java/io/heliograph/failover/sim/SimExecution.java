@@ -29,6 +29,7 @@ public final class SimExecution<T> {
     private static final long RECONNECT_MILLIS = 250;
     private static final long NEXT_ATTEMPT_MILLIS = 1_500;
     private static final long FENCE_WAIT_MILLIS = 10_000;
+    private static final long STALLED_FENCE_WAIT_MILLIS = 3_000;
     private static final long QUERY_TIMEOUT_MILLIS = 3_000;
     private static final long STATEMENT_TIMEOUT_MILLIS = 30_000;
 
@@ -109,8 +110,11 @@ public final class SimExecution<T> {
         } else if (operation instanceof Operation.SetSemiSync set) {
             add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
         } else if (operation instanceof Operation.KillDumpThread kill) {
-            SimServer replica = server.servers().get(kill.replica());
-            boolean sharesHost = sharesHost(kill.replica(), kill.otherReplicas());
+            Optional<SimServer> identified = server.servers().all().stream()
+                    .filter(each -> !server.isMariaDb() && each.id().equals(kill.id()))
+                    .findFirst();
+            SimServer replica = identified.orElseGet(() -> server.servers().get(kill.replica()));
+            boolean sharesHost = identified.isEmpty() && sharesHost(kill.replica(), kill.otherReplicas());
             add("kill the dump thread", () -> result = !sharesHost && server.killDumpThread(replica));
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
@@ -188,15 +192,20 @@ public final class SimExecution<T> {
             server.killClients();
         });
         add("disable semi-sync if commits still wait", () -> {
-            if (server.isReadOnlyPending()) {
+            if (server.isReadOnlyPending() && server.waitingCommits() > 0) {
                 server.setWaitsForAcks(false);
             }
         });
-        statements.add(new Statement("await read_only", () -> {}, this::isReadOnly, FENCE_WAIT_MILLIS, () -> {
-            server.cancelReadOnly();
-            server.setWaitsForAcks(waitedForAcks);
-            fail(Outcome.State.ERROR, "read_only has timed out");
-        }));
+        statements.add(new Statement(
+                "await read_only",
+                () -> {},
+                this::isReadOnly,
+                server.canWriteToDisk() ? FENCE_WAIT_MILLIS : STALLED_FENCE_WAIT_MILLIS,
+                () -> {
+                    server.cancelReadOnly();
+                    server.setWaitsForAcks(waitedForAcks);
+                    fail(Outcome.State.ERROR, "read_only has timed out");
+                }));
     }
 
     private void verifyFence() {

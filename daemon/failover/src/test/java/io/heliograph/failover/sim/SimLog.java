@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimLog {
 
+    /** Whether no node takes over a leadership that is handed to it. */
+    public boolean dropsTransfers;
+
     static final String GROUP = "simulation";
 
     private static final long ELECTION_TIMEOUT_MILLIS = 1_000;

@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
 public final class SimNode {
 
     private static final long FENCE_TIMEOUT_MILLIS = 500;
+    private static final long TRANSFER_MILLIS = 100;
 
     private final Simulation sim;
     private final int index;
@@ -109,6 +110,11 @@ public final class SimNode {
     /** What {@code cluster show} would print; null before the first round. */
     public @Nullable ClusterStatus status() {
         return process.status;
+    }
+
+    /** See {@link Effect.ShowRoutes}. */
+    public Map<String, List<HostPort>> missingRoutes() {
+        return process.missingRoutes;
     }
 
     /** Sends a query to the controller of this running node. */
@@ -204,6 +210,7 @@ public final class SimNode {
         private long replicatedIndex;
         private long wakeGeneration;
         private @Nullable ClusterStatus status;
+        private Map<String, List<HostPort>> missingRoutes = Map.of();
         private @Nullable Object reply;
 
         private void begin() {
@@ -349,11 +356,21 @@ public final class SimNode {
                 sim.rebuilds.cancel(this, cancel.job());
             } else if (effect instanceof Effect.KillHook) {
                 sim.hooks.kill(this);
-            } else if (!(effect instanceof Effect.Log
-                    || effect instanceof Effect.ShowOverload
-                    || effect instanceof Effect.TransferLeadership)) {
+            } else if (effect instanceof Effect.ShowRoutes routes) {
+                missingRoutes = routes.missing();
+            } else if (effect instanceof Effect.TransferLeadership transfer) {
+                after(TRANSFER_MILLIS, () -> transferLeadership(transfer.node()));
+            } else if (!(effect instanceof Effect.Log || effect instanceof Effect.ShowOverload)) {
                 throw new AssertionError("unexpected " + effect);
             }
+        }
+
+        private void transferLeadership(String id) {
+            sim.nodes.stream()
+                    .filter(node -> !sim.log.dropsTransfers)
+                    .filter(next -> next.toString().equals(id) && sim.log.leader() == SimNode.this && reaches(next))
+                    .findFirst()
+                    .ifPresent(sim.log::elect);
         }
 
         private void call(Call<?> call, Consumer<Object> done) {
@@ -434,6 +451,8 @@ public final class SimNode {
             } else if (inspection instanceof Inspection.DisconnectWaitingUsers) {
                 sim.safety.onDisconnectingUsers(SimNode.this, server);
                 connections.inspect(server, SimServer::disconnectWaitingUsers, done::accept);
+            } else if (inspection instanceof Inspection.DisconnectStalledCommits) {
+                connections.inspect(server, SimServer::disconnectStalledCommits, done::accept);
             } else if (inspection instanceof Inspection.RequestAck) {
                 connections.inspect(
                         server, its -> its.isWritable() && its.waitingCommits() > 0 && its.write(), done::accept);

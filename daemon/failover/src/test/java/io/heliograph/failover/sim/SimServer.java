@@ -63,6 +63,9 @@ public final class SimServer {
     /** For how long the nodes' statements keep that watch running after the last demand, while ACKs arrive. */
     private static final long WATCH_MILLIS = 60_000;
 
+    /** The connections of the applications' pools. */
+    private static final int MAX_STALLED_COMMITS = 5;
+
     private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
 
@@ -339,6 +342,17 @@ public final class SimServer {
 
     private long lockWaitEndsAt;
     private long diskFullSince = -1;
+    private boolean isDiskStalled;
+
+    /** The commits that wait for the stalled disk, and are not in the binary log yet. */
+    private final List<Commit> stalled = new ArrayList<>();
+
+    /** Whether a client has cancelled one of them. MariaDB then does not wait for the ACK of their group. */
+    private boolean isStalledGroupCancelled;
+
+    /** How long the oldest of them had run before its commit, as a large transaction does. */
+    public long largeTransactionMillis;
+
     private boolean isApplierBlocked;
     private boolean isApplierBroken;
     private boolean hasLongStatement;
@@ -469,6 +483,9 @@ public final class SimServer {
             return false;
         }
         Transaction transaction = new Transaction(id.getAsInt(), origin, number, servers.now());
+        if (isDiskStalled) {
+            return stalled.size() < MAX_STALLED_COMMITS && stalled.add(new Commit(transaction, client));
+        }
         log(transaction);
         waiting.add(new Commit(transaction, client));
         completeCommits();
@@ -514,7 +531,11 @@ public final class SimServer {
             complete(waiting.remove(0));
         }
         watchCommits();
-        if (isReadOnlyPending && waiting.isEmpty() && !hasLongStatement && !(isDiskFull() && isWritable)) {
+        if (isReadOnlyPending
+                && waiting.isEmpty()
+                && stalled.isEmpty()
+                && !hasLongStatement
+                && !(isDiskFull() && isWritable)) {
             isReadOnlyPending = false;
             isWritable = false;
         }
@@ -894,7 +915,7 @@ public final class SimServer {
     }
 
     private void readBinlog(SimServer from, int limit) {
-        while (relayLog.size() < limit && sourcePosition < from.binlog.size() && !isDiskFull()) {
+        while (relayLog.size() < limit && sourcePosition < from.binlog.size() && canWriteToDisk()) {
             Transaction next = from.binlog.get(sourcePosition);
             // MariaDB begins after the replica's last GTID, and so passes over an accepted errant transaction
             boolean isPassed =
@@ -935,7 +956,7 @@ public final class SimServer {
     private void apply() {
         // with the master side of semi-sync on, the applier's own commits wait for ACKs
         boolean lacksAcks = waitsForAcks && ackTimeoutMillis >= SimServers.DAY_MILLIS && semiSyncReplicas(0) == 0;
-        while (isApplying && !relayLog.isEmpty() && !isApplierBlocked && !isDiskFull() && !lacksAcks) {
+        while (isApplying && !relayLog.isEmpty() && !isApplierBlocked && canWriteToDisk() && !lacksAcks) {
             Transaction next = relayLog.element();
             if (isApplierBroken) {
                 isApplying = false;
@@ -1036,7 +1057,7 @@ public final class SimServer {
 
     /** Whether nothing keeps it from applying its relay log and accepting writes. */
     public boolean isHealthy() {
-        return isRunning() && !isDiskFull() && !isApplierBlocked && !isApplierBroken && !hasApplierError();
+        return isRunning() && canWriteToDisk() && !isApplierBlocked && !isApplierBroken && !hasApplierError();
     }
 
     /** Replaces its data by a copy of the other server's, and restarts it as a server without a source. */
@@ -1183,12 +1204,16 @@ public final class SimServer {
         clientGeneration++;
         hasLongStatement = false;
         waiting.forEach(commit -> commit.client = null);
+        stalled.forEach(commit -> commit.client = null);
         cancelCommits();
         completeCommits();
     }
 
     /** The timeout of a driver, which logs in to {@link #cancelCommits}. */
     void timeOutCommits(long timeoutMillis) {
+        isStalledGroupCancelled |= stalled.stream()
+                .anyMatch(
+                        commit -> commit.client != null && commit.transaction.time() <= servers.now() - timeoutMillis);
         if (hasCommitWaitingSince(servers.now() - timeoutMillis) && !refusesApplications()) {
             cancelCommits();
         }
@@ -1493,6 +1518,7 @@ public final class SimServer {
         }
         state = next;
         dumpThreads.clear();
+        stalled.clear();
         watchDemandedAt = -1;
         withoutAckSince = -1;
         hasLoginGate = false;
@@ -1625,6 +1651,40 @@ public final class SimServer {
         return diskFullSince >= 0;
     }
 
+    /** As {@link #setDiskFull}, but the commits that hang go on when the disk returns. */
+    public void setDiskStalled(boolean isStalled) {
+        isDiskStalled = isStalled;
+        if (isStalled || stalled.isEmpty()) {
+            return;
+        }
+        boolean isCancelled = isStalledGroupCancelled || stalled.stream().anyMatch(commit -> commit.client == null);
+        for (Commit commit : stalled) {
+            Commit logged = new Commit(
+                    new Transaction(commit.transaction.id(), idIndex, nextNumber(), servers.now()), transaction -> {});
+            logged.client = commit.client;
+            log(logged.transaction);
+            waiting.add(logged);
+        }
+        stalled.clear();
+        isStalledGroupCancelled = false;
+        completeCommits();
+        if (isCancelled) {
+            cancelCommits();
+        }
+    }
+
+    public boolean canWriteToDisk() {
+        return !isDiskFull() && !isDiskStalled;
+    }
+
+    /** Returns the number of commits. */
+    int disconnectStalledCommits() {
+        isReadOnlyPending |= isMariaDb && !stalled.isEmpty();
+        clientGeneration++;
+        stalled.forEach(commit -> commit.client = null);
+        return stalled.size();
+    }
+
     /** A client of this master holds {@code flush tables with read lock}, until it unlocks or is killed. */
     public void setGlobalLock(boolean isHeld) {
         hasGlobalLock = isHeld;
@@ -1688,6 +1748,9 @@ public final class SimServer {
             return waitingSince(
                     BlockedWrites.Cause.SEMI_SYNC_ACK,
                     waiting.get(0).transaction.time());
+        } else if (!stalled.isEmpty()) {
+            return waitingSince(
+                    BlockedWrites.Cause.COMMIT, stalled.get(0).transaction.time());
         }
         return hasGlobalLock && servers.now() < lockWaitEndsAt
                 ? waitingSince(BlockedWrites.Cause.LOCK, lockWaitEndsAt - clientTimeoutMillis)
@@ -1922,7 +1985,7 @@ public final class SimServer {
         if (receiver == Receiver.CONNECTED) {
             all.put(
                     ServerStatus.RECEIVER_STATE,
-                    isDiskFull() ? "Queueing source event to the relay log" : "Waiting for source to send event");
+                    canWriteToDisk() ? "Waiting for source to send event" : "Queueing source event to the relay log");
         }
         return all;
     }

@@ -50,7 +50,8 @@ public final class Wire {
                 report.node(),
                 report.dataCentre(),
                 report.isOverloaded(),
-                report.semiSyncOff());
+                report.semiSyncOff(),
+                report.reach());
     }
 
     private static ServerStatus transmit(ServerStatus status) {

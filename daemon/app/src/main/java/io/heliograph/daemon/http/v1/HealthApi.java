@@ -16,6 +16,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftStatus;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -93,11 +94,9 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
     private ApiResponse replica(ApiRequest request) {
         HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("server")));
         request.checkQueryNames(Set.of("max-lag"));
-        long maxLagMillis = request.query("max-lag")
-                .map(text -> Durations.parse(text)
-                        .orElseThrow(() -> HttpProblem.badRequest("max-lag: '" + text + "' " + Durations.HINT))
-                        .toMillis())
-                .orElse(Long.MAX_VALUE);
+        Optional<Long> askedLagMillis = request.query("max-lag").map(text -> Durations.parse(text)
+                .orElseThrow(() -> HttpProblem.badRequest("max-lag: '" + text + "' " + Durations.HINT))
+                .toMillis());
         if (!isCurrent()) {
             return ApiResponse.text(503, OUTDATED);
         }
@@ -105,6 +104,10 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         if (cluster.monitoring().filter(each -> each.servers().contains(asked)).isEmpty()) {
             throw new HttpProblem(ProblemKind.NOT_FOUND, asked + " is not a monitored server of " + cluster.alias());
         }
+        long maxLagMillis = askedLagMillis.orElse(
+                cluster.publishesReplicas()
+                        ? cluster.monitoring().orElseThrow().maxReplicaLagMillis()
+                        : Long.MAX_VALUE);
         String problem = controller.readProblem(cluster, asked, maxLagMillis);
         return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }

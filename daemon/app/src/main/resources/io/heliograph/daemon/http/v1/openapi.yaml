@@ -953,7 +953,7 @@ paths:
       operationId: checkReplica
       summary: Whether a load balancer may send reads to a server
       x-role: read
-      parameters: [{ name: max-lag, in: query, description: "The highest replication lag, such as 5s; by default, any.", schema: { type: string } }]
+      parameters: [{ name: max-lag, in: query, description: "The highest replication lag, such as 5s. By default, maxReplicaLag if the cluster publishes its replicas, and otherwise any.", schema: { type: string } }]
       responses:
         "200": { description: It replicates from the published master within the lag., content: { text/plain: { schema: { type: string } } } }
         "503": { description: "It must get no reads, or this node does not know; the body has the reason.", content: { text/plain: { schema: { type: string } } } }

@@ -204,8 +204,15 @@ class HealthApiTest {
                             503)
                     .forEach((path, status) ->
                             assertThat(fresh.client.get(path).status()).as(path).isEqualTo(status));
+            fresh.log.becomeLeader();
+            fresh.client.call("PATCH", "/v1/clusters/orders", "{\"publishReplicas\":true,\"maxReplicaLag\":\"3s\"}");
+            assertThat(fresh.client.get(replica).body()).endsWith(" is 7 s behind\n");
+            assertThat(fresh.client.get(replica + "?max-lag=7s").status()).isEqualTo(200);
+
             fresh.log.loseLeader(Duration.ofMinutes(1));
-            assertThat(fresh.client.get(replica).status()).as("isolated").isEqualTo(503);
+            assertThat(fresh.client.get(replica + "?max-lag=7s").status())
+                    .as("isolated")
+                    .isEqualTo(503);
         }
     }
 }

@@ -29,12 +29,14 @@ final class FailoverTrigger {
      * What the {@link FailureDetector} knows about the master.
      *
      * @param hasFailed whether a recent round shows that the master has been dead for long enough
+     * @param isStalled whether it has failed because its disk has stalled
      * @param hasRound whether any monitoring round has evaluated this master
      * @param lastWritable see {@link FailureDetector#lastWritable()}
      * @param startOfBlockedWrites see {@link FailureDetector#startOfBlockedWrites}
      */
     record Findings(
             boolean hasFailed,
+            boolean isStalled,
             boolean hasRound,
             @Nullable ServerStatus lastWritable,
             @Nullable Step startOfBlockedWrites) {}
@@ -116,8 +118,9 @@ final class FailoverTrigger {
         }
         DataLoss loss = assessment.loss();
         GtidSet minimum = loss.minimum(cluster.policy().maxDataLossMillis()).orElse(GtidSet.NONE);
-        return Optional.of(automatic(minimum, "the master did not respond")
-                .with(List.of(orStartOfBlockedWrites(loss.startOfOutage(master, now.millis())))));
+        return Optional.of(
+                automatic(minimum, findings.isStalled() ? "the master's disk stalled" : "the master did not respond")
+                        .with(List.of(orStartOfBlockedWrites(loss.startOfOutage(master, now.millis())))));
     }
 
     private Step orStartOfBlockedWrites(Step death) {

@@ -1,5 +1,6 @@
 package io.heliograph.failover.control.decide;
 
+import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Step;
 import io.heliograph.failover.control.probe.Probes;
 import io.heliograph.failover.control.step.Context;
@@ -38,6 +39,9 @@ public final class FailureDetector {
     /** The nodes and the replicas must agree for this long that the master is dead, however long it has been silent. */
     private static final Duration DEAD_CONFIRMATION = Duration.ofMillis(200);
 
+    /** Replaces the default delay once a crash is proven. A pause, lost packets or a busy node never cause refusals. */
+    private static final Duration PROVEN_CRASH_DELAY = Duration.ofMillis(600);
+
     /** Silence proves nothing until a probe has timed out. */
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
 
@@ -59,6 +63,9 @@ public final class FailureDetector {
 
     /** See {@link Isolation#isPortClosed}. */
     private final Streak portClosed = new Streak();
+
+    /** Since when its port has refused each probe of this node, after it had closed the connection; null if not. */
+    private @Nullable Moment crashedAt;
 
     private @Nullable Sample<List<Report>> lastRound;
 
@@ -89,6 +96,8 @@ public final class FailureDetector {
             return;
         }
         Outcome<ServerStatus> probe = result.value();
+        boolean looksCrashed = probe.state() == Outcome.State.REFUSED && probes.hasClosedConnection(master);
+        crashedAt = looksCrashed ? Objects.requireNonNullElse(crashedAt, result.received()) : null;
         if (!isFencing) {
             probe.result()
                     .filter(status -> status.isWritable() && status.blockedWrites() == null)
@@ -196,6 +205,7 @@ public final class FailureDetector {
     FailoverTrigger.Findings findings(RegisteredCluster cluster, ClusterView view) {
         return new FailoverTrigger.Findings(
                 hasRecentRound() && hasBeenDeadLongEnough(cluster, view),
+                probes.isStalled(master),
                 lastRound != null,
                 lastWritable,
                 startOfBlockedWrites());
@@ -220,13 +230,15 @@ public final class FailureDetector {
     }
 
     /**
-     * A master that has crashed gets the failover delay. A silent one gets the stall timeout, from the start of its
-     * silence.
+     * A master that has crashed gets the failover delay, or less if that is proven. A silent one gets the stall
+     * timeout, from the start of its silence.
      */
     private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, ClusterView view) {
         Streak dead = deadStreak;
         if (!dead.heldFor(DEAD_CONFIRMATION)) {
             return false;
+        } else if (isCrashProven(cluster, view)) {
+            return true;
         }
         Duration deadFor = context.moment().since(dead.since().orElseThrow());
         Duration lostByNodes =
@@ -241,6 +253,20 @@ public final class FailureDetector {
         // replicas that lose the master much later than the nodes may only be reconnecting
         boolean isOneFailure = untilReplicasNoticed.toSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
         return dead.heldFor(failoverDelay(cluster)) ? hasCrashed || hasStalled : isOneFailure && hasStalled;
+    }
+
+    private boolean isCrashProven(RegisteredCluster cluster, ClusterView view) {
+        return cluster.roles().isProtected()
+                && cluster.policy().timing().delayMillis() == FailoverPolicy.Timing.DEFAULT.delayMillis()
+                && crashedAt != null
+                && lastRound != null
+                && !crashedAt.plus(PROVEN_CRASH_DELAY).isAfter(lastRound.sent())
+                // the other nodes' reports of the first refusals take up to two rounds
+                && refusing.heldFor(PROVEN_CRASH_DELAY.dividedBy(2))
+                && view.results()
+                        .filter(replica -> master.equals(replica.source()))
+                        .flatMap(replica -> replica.server().sources().stream())
+                        .allMatch(source -> !source.isStarted() || source.hasFailedToConnect());
     }
 
     private static Duration shortestNetTimeout(ClusterView view) {

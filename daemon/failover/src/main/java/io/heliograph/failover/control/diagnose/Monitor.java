@@ -35,6 +35,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -79,6 +80,7 @@ public final class Monitor {
     private final ProbeScheduler probes;
     private final Listener listener;
     private final RoundPlanner planner;
+    private final Leadership leadership;
     private final Map<String, Progress> clusters = new LinkedHashMap<>();
     /** The start of the next round; null for at once. */
     private @Nullable Moment roundAt;
@@ -91,6 +93,7 @@ public final class Monitor {
         this.probes = probes;
         this.listener = listener;
         this.planner = new RoundPlanner(context, probes, clusters);
+        this.leadership = new Leadership(context, probes.node());
     }
 
     /** Call for a monitored cluster that is new or has changed, and when one of its pauses has ended. */
@@ -202,6 +205,7 @@ public final class Monitor {
             });
         }
         changed.forEach(probes::expedite);
+        Set<HostPort> disputed = leadership.onRound(reports);
         clusters.forEach((alias, progress) -> {
             Monitoring.Kind kind = progress.cluster.monitoring().orElseThrow().kind();
             boolean isDifferent = !monitored.contains(kind) || different.contains(alias);
@@ -210,7 +214,9 @@ public final class Monitor {
             }
             progress.isDifferent = isDifferent;
             progress.reported = reported.getOrDefault(alias, Set.of());
-            progress.isOutdated |= changed.contains(alias) || unprotected.contains(alias);
+            progress.isOutdated |= changed.contains(alias)
+                    || unprotected.contains(alias)
+                    || (!disputed.isEmpty() && !Collections.disjoint(disputed, progress.cluster.servers()));
             if (changed.contains(alias) || !progress.reported.isEmpty()) {
                 progress.changedAt = context.moment();
             }

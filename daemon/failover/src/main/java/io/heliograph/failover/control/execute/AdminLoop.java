@@ -82,6 +82,9 @@ public final class AdminLoop {
         private int extensions;
         private boolean isForOperations;
 
+        /** Whether its round has no read to wait for. */
+        private boolean hasNoReads;
+
         /** Whether it lies between two rounds. Without a deadline, the next round is in the {@link WorkQueue}. */
         private boolean isPause;
 
@@ -268,7 +271,7 @@ public final class AdminLoop {
         }
         if (reads.pending == 0) {
             // no server is known to respond: take what arrives in a short time
-            new Wait(RETRY_INTERVAL, reads.then);
+            new Wait(RETRY_INTERVAL, reads.then).hasNoReads = true;
         }
     }
 
@@ -321,7 +324,14 @@ public final class AdminLoop {
                     operations.pending++;
                     call(run.server(), new Call.Execute<>(alias, run.server(), run.operation(), guard), result -> {
                         completed.accept(run, result);
-                        operations.completeOne();
+                        if (wait != null
+                                && wait.hasNoReads
+                                && busy.values().stream().noneMatch(Call.Execute.class::isInstance)) {
+                            beginRound(); // the operations have outlasted their round, and their servers can be read
+                            // again
+                        } else {
+                            operations.completeOne();
+                        }
                     });
                 }
             }

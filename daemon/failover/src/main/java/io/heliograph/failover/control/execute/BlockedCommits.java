@@ -31,6 +31,8 @@ import org.slf4j.event.Level;
  *   <li>Both keep a commit waiting if its replica has reconnected between the receipt and the ACK. The leader ends
  *       that. Without a quorum, this node does: the ACK of a marker covers the commit on MySQL. MariaDB cannot write a
  *       marker then, so its clients are disconnected.
+ *   <li>MariaDB releases cancelled commits when a stalled disk returns, too. Their clients are disconnected as soon as
+ *       a failover has begun.
  * </ul>
  */
 public final class BlockedCommits {
@@ -95,6 +97,18 @@ public final class BlockedCommits {
             inspect(server, new Inspection.Lift(Measure.LOGIN_GATE), done -> {});
         } else if (standstill.heldFor(STUCK_AFTER) && context.hasLostMajority()) {
             act(server, releasesOnKill, haveReplicasReceived(cluster, status, probes.get()));
+        }
+    }
+
+    /**
+     * Call for each probe of a server that {@link io.heliograph.failover.control.probe.Probes#isStalled is stalled}.
+     */
+    public void onStall(RegisteredCluster cluster, HostPort server) {
+        boolean isReplaced = server.equals(cluster.master().address())
+                ? cluster.isDemoting()
+                : cluster.roles().of(server).isUnfenced();
+        if (isReplaced && !isBusy) {
+            inspect(server, new Inspection.DisconnectStalledCommits(), count -> {});
         }
     }
 

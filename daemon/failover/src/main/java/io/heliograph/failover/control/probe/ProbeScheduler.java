@@ -12,11 +12,13 @@ import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.explain.ServerClauses;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.Moment;
+import io.heliograph.failover.model.NodeContact;
 import io.heliograph.failover.model.ProbeResult;
-import io.heliograph.failover.model.ReceiverStall;
+import io.heliograph.failover.model.ReplicaLag;
 import io.heliograph.failover.model.Report;
 import io.heliograph.failover.model.Sample;
 import io.heliograph.failover.model.SemiSyncOff;
@@ -34,9 +36,11 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,6 +61,8 @@ public final class ProbeScheduler implements Probes {
     private static final int TURNS = (int) MASTER_INTERVAL.dividedBy(TICK);
 
     private static final Duration URGENT_INTERVAL = Duration.ofMillis(200);
+    /** A replica's silence counts only up to its last probe, so the failover waits for the next one. Every tick. */
+    private static final Duration WITNESS_INTERVAL = TICK.dividedBy(2);
     /** After a change, the probe interval is the time since the change divided by this. */
     private static final int URGENCY = 40;
 
@@ -105,7 +111,7 @@ public final class ProbeScheduler implements Probes {
     private static final class Target {
         private final HostPort address;
         private final Set<Cluster> clusters = new LinkedHashSet<>();
-        private final ReceiverStall stall = new ReceiverStall();
+        private final ReplicaLag lag = new ReplicaLag();
         private @Nullable Result last;
 
         /** Last identity seen at this address; kept when a probe fails. */
@@ -118,6 +124,12 @@ public final class ProbeScheduler implements Probes {
 
         /** Whether the probe in flight has been found slow. */
         private boolean isSlow;
+
+        /** The commits that wait for its disk; null unless it {@link Probes#isStalled}. */
+        private ServerStatus.@Nullable BlockedWrites stall;
+
+        /** When it has closed the connection; null if it has responded since. */
+        private @Nullable Moment closedAt;
 
         Target(HostPort address) {
             this.address = address;
@@ -191,14 +203,14 @@ public final class ProbeScheduler implements Probes {
         }
 
         /**
-         * Whether this tick is its turn. The alias spreads the turns of the clusters, and the node's id those of the
-         * nodes, so that one of them notices a hung master early.
+         * Whether this tick is its turn. The alias spreads the turns of the clusters. The nodes follow each other at
+         * equal distances on the wall clock, so that one of them notices a hung master early.
          */
         boolean advanceTurn() {
             if (nextTurn == 0) {
-                long slot =
-                        registered.alias().hashCode() + (long) settings.node().hashCode() * turns / 3;
-                nextTurn = ticks + Math.floorMod(slot - ticks, turns);
+                long slot = registered.alias().hashCode()
+                        + (long) nodes.headSet(settings.node()).size() * turns / nodes.size();
+                nextTurn = ticks + Math.floorMod(slot - context.now().millis() / TICK.toMillis(), turns);
             }
             boolean isTurn = nextTurn <= ticks;
             nextTurn += isTurn ? ((ticks - nextTurn) / turns + 1) * turns : 0;
@@ -240,6 +252,12 @@ public final class ProbeScheduler implements Probes {
     private final Map<String, Cluster> clusters = new LinkedHashMap<>();
     private final Map<HostPort, Target> targets = new HashMap<>();
     private final List<Request> requests = new ArrayList<>();
+    /** See {@link Report.Reach#unreached}. */
+    private final Set<HostPort> unreached = new HashSet<>();
+
+    /** The ids of this node, and of all that have ever reported to it. */
+    private final NavigableSet<String> nodes = new TreeSet<>();
+
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
@@ -269,6 +287,7 @@ public final class ProbeScheduler implements Probes {
         this.listener = listener;
         this.hasLargeTransaction = hasLargeTransaction;
         this.overload = new Overload(context);
+        this.nodes.add(settings.node());
         this.replicaIntervalNanos = Math.min(settings.replicaInterval().toNanos(), MAX_REPLICA_INTERVAL.toNanos());
     }
 
@@ -303,6 +322,7 @@ public final class ProbeScheduler implements Probes {
         for (Target target : cluster.servers) {
             if (!addresses.contains(target.address) && target.clusters.remove(cluster) && target.clusters.isEmpty()) {
                 targets.remove(target.address);
+                unreached.remove(target.address);
                 context.emit(new Effect.Disconnect(target.address));
             }
         }
@@ -310,14 +330,40 @@ public final class ProbeScheduler implements Probes {
                 .map(address -> targets.computeIfAbsent(address, Target::new))
                 .toList();
         cluster.servers.forEach(target -> target.clusters.add(cluster));
+        cluster.servers.stream().filter(target -> target.last == null).forEach(target -> unreached.add(target.address));
     }
 
-    /** The server is probed in the next tick, because a closed connection is an early sign of a crash. */
+    /** The server is probed at once, because a closed connection is an early sign of a crash. */
     public void onConnectionLost(HostPort server) {
         Target target = targets.get(server);
         if (target != null) {
+            target.closedAt = context.moment();
             probeSoon(target);
+            target.clusters.forEach(cluster -> submitIfDue(cluster, target, false));
         }
+    }
+
+    @Override
+    public boolean hasClosedConnection(HostPort server) {
+        Target target = targets.get(server);
+        return target != null && target.closedAt != null;
+    }
+
+    @Override
+    public boolean isStalled(HostPort server) {
+        Target target = targets.get(server);
+        return target != null && target.stall != null;
+    }
+
+    @Override
+    public boolean hasBlockedCommits(HostPort server) {
+        Target target = targets.get(server);
+        return target != null && target.hasBlockedCommits();
+    }
+
+    /** The id of this node. */
+    public String node() {
+        return settings.node();
     }
 
     /** Submits the probes that are due. */
@@ -331,6 +377,10 @@ public final class ProbeScheduler implements Probes {
         long stable = Math.min(clusters.size() * INTERVAL_PER_CLUSTER.toMillis(), MAX_MASTER_INTERVAL.toMillis());
         turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
 
+        NodeContact contact = context.contact();
+        if (contact != null && nodes.addAll(contact.nodes())) {
+            clusters.values().forEach(cluster -> cluster.nextTurn = 0);
+        }
         int unstableNow = 0;
         int awaitingNow = 0;
         for (Cluster cluster : clusters.values()) {
@@ -464,7 +514,9 @@ public final class ProbeScheduler implements Probes {
      * from a probe.
      */
     private void noteIfSlow(Target target, Moment sent) {
-        if (target.isSlow || context.isWithin(context.work().slowProbeThreshold(), sent)) {
+        // the probe was sent just after a tick, and must not miss the next one by that much
+        if (target.isSlow
+                || context.isWithin(context.work().slowProbeThreshold().minus(TICK.dividedBy(4)), sent)) {
             return;
         }
         target.isSlow = true;
@@ -531,8 +583,8 @@ public final class ProbeScheduler implements Probes {
             interval = hasTurn && normal <= turn ? 1 : normal - turn / 2 + 1;
         } else {
             normal = mayBeWritable ? MASTER_INTERVAL.toNanos() : replicaIntervalNanos;
-            interval =
-                    cluster.hasJustChanged() ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency)) : normal;
+            Duration shortest = isMaster || !mayFailOver(cluster.registered) ? URGENT_INTERVAL : WITNESS_INTERVAL;
+            interval = cluster.hasJustChanged() ? Math.min(normal, Math.max(shortest.toNanos(), urgency)) : normal;
             isUrgent = interval < normal;
             interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
         }
@@ -553,6 +605,10 @@ public final class ProbeScheduler implements Probes {
                         priority(cluster, target, mayBeWritable),
                         "",
                         () -> start(cluster, target, maxConnectionAge));
+    }
+
+    private boolean mayFailOver(RegisteredCluster cluster) {
+        return cluster.policy().isAutomatic() && !cluster.isDemoting() && isMasterDown(cluster);
     }
 
     private Priority priority(Cluster cluster, Target target, boolean mayBeWritable) {
@@ -608,9 +664,30 @@ public final class ProbeScheduler implements Probes {
         }
     }
 
-    private void onResult(Target target, Sample<Outcome<ServerStatus>> sample) {
+    /** Records what only this node's raw result shows, and returns the result that the rules are to see. */
+    private Sample<Outcome<ServerStatus>> noteResponse(Target target, Sample<Outcome<ServerStatus>> probe) {
+        ServerStatus status = probe.value().value();
+        if (status == null) {
+            target.stall = probe.value().state() == Outcome.State.REFUSED ? null : target.stall;
+            if (!target.clusters.isEmpty()) {
+                unreached.add(target.address);
+            }
+            return probe;
+        }
+        unreached.remove(target.address);
+        target.closedAt = target.closedAt != null && target.closedAt.isAfter(probe.sent()) ? target.closedAt : null;
+        boolean isStalled = status.hasStalledDisk()
+                && status.fencingAcks() > 0
+                && target.clusters.stream()
+                        .allMatch(cluster -> cluster.registered.policy().isLossless());
+        target.stall = isStalled ? status.blockedWrites() : null;
+        return isStalled ? probe.with(Outcome.failed(Outcome.State.UNREACHABLE, ServerClauses.DISK_STALLED)) : probe;
+    }
+
+    private void onResult(Target target, Sample<Outcome<ServerStatus>> response) {
         inFlight.remove(target);
         target.isSlow = false;
+        Sample<Outcome<ServerStatus>> sample = noteResponse(target, response);
         Outcome<ServerStatus> outcome = sample.value()
                 .result()
                 .map(reported -> Outcome.ok(corrected(target, sample.with(reported))))
@@ -651,7 +728,9 @@ public final class ProbeScheduler implements Probes {
         requests.removeIf(request -> target.clusters.contains(request.cluster()) && advance(request));
     }
 
-    /** Corrects what a server cannot know by itself: the lag of a stalled receiver, and why its commits wait. */
+    /**
+     * Corrects what a server cannot know by itself: its lag, why its commits wait, and whether its source has stalled.
+     */
     private ServerStatus corrected(Target target, Sample<ServerStatus> probe) {
         Cluster cluster = target.clusters.stream().findFirst().orElse(null);
         Target master =
@@ -659,8 +738,11 @@ public final class ProbeScheduler implements Probes {
         if (cluster == null || master == null || master.last == null) {
             return probe.value();
         }
-        ServerStatus status = target.stall.observe(
+        ServerStatus status = target.lag.observe(
                 probe, master.last.outcome().result().orElse(ServerStatus.UNKNOWN), master.last.at());
+        if (master.stall != null && !status.sources().isEmpty()) {
+            return status.withStalledSource();
+        }
 
         ServerStatus.BlockedWrites blocked = status.blockedWrites();
         boolean awaitsAck = blocked != null && blocked.cause() == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK;
@@ -704,10 +786,15 @@ public final class ProbeScheduler implements Probes {
         ProbeResult probe = cluster.observed.computeIfAbsent(
                 target,
                 unused -> status == null
-                        ? ProbeResult.failed(result.outcome())
+                        ? failed(target, result)
                         : names(cluster.registered, Map.of()).observe(target.address, status));
         Moment now = context.moment();
         return probe.withAge(now.millisSince(result.at()), now.millisSince(result.since()));
+    }
+
+    /** A stalled server still answers a direct read as writable, so its result keeps the reason to replace it. */
+    private static ProbeResult failed(Target target, Result result) {
+        return ProbeResult.failed(result.outcome()).withStatus(ServerStatus.UNKNOWN.with(target.stall));
     }
 
     @Override
@@ -867,7 +954,12 @@ public final class ProbeScheduler implements Probes {
                 settings.node(),
                 settings.dataCentre(),
                 overload.isOverloaded(),
-                semiSyncOff);
+                semiSyncOff,
+                new Report.Reach(
+                        Set.copyOf(unreached),
+                        Optional.ofNullable(context.contact())
+                                .map(NodeContact::nodes)
+                                .orElse(Set.of())));
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

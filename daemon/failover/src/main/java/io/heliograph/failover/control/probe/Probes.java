@@ -34,6 +34,18 @@ public interface Probes {
      */
     boolean refreshProbeOfMaster(String alias, Moment after);
 
+    /**
+     * Whether a server that needs ACKs was last seen with a stalled disk. It then counts as unreachable, like a server
+     * that hangs, although it answers queries and sends heartbeats.
+     */
+    boolean isStalled(HostPort server);
+
+    /** Whether the last probe of a server has found commits that cannot complete. */
+    boolean hasBlockedCommits(HostPort server);
+
+    /** Whether a server has closed this node's connection, and has not responded since. */
+    boolean hasClosedConnection(HostPort server);
+
     /** When the probe that is in flight to a server was sent; null for none. */
     @Nullable
     Moment pendingSince(HostPort server);

@@ -6,6 +6,8 @@ import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.RebuildJob;
 import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -40,8 +42,15 @@ public sealed interface Effect {
     /** Starts or prolongs this node's part in the {@link Measure#COMMIT_WATCH} of a master that it has just probed. */
     record WatchCommits(HostPort master, ServerStatus status) implements Effect {}
 
-    /** Transfers leadership to a voter that has a login for MySQL. */
-    record TransferLeadership() implements Effect {}
+    /** Transfers leadership to the voter with this id. */
+    record TransferLeadership(String node) implements Effect {}
+
+    /**
+     * The routes that keep every node from being a better leader than this one have changed.
+     *
+     * @param missing by node, the servers that only other nodes reach; empty unless this node leads, and lacks one
+     */
+    record ShowRoutes(Map<String, List<HostPort>> missing) implements Effect {}
 
     record Log(Level level, String message) implements Effect {}
 

@@ -5,7 +5,6 @@ import com.google.common.cache.CacheBuilder;
 import io.heliograph.failover.db.CommitStall;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
-import io.heliograph.failover.db.ServerStatus.BlockedWrites;
 import io.heliograph.failover.db.Tables;
 import io.heliograph.net.HostPort;
 import io.heliograph.net.NameLookup;
@@ -227,7 +226,12 @@ public final class DatabaseProbe implements AutoCloseable {
         CompletableFuture<ServerStatus> response = opened.connection()
                 .thenComposeAsync(
                         connection -> status(server, connection, maxAge)
-                                .thenCompose(status -> addBlockedWrites(server, connection, status)),
+                                .thenCompose(status -> isMySql
+                                        ? BlockedWriteQueries.addTo(
+                                                status,
+                                                connection,
+                                                stalls.computeIfAbsent(server, unused -> new CommitStall()))
+                                        : CompletableFuture.completedFuture(status)),
                         loop);
         return withTimeout(response).whenComplete((status, failure) -> {
             if (failure == null ? status.maxConnections() > 0 : isTooManyConnections(failure)) {
@@ -435,25 +439,6 @@ public final class DatabaseProbe implements AutoCloseable {
      */
     CompletableFuture<ServerSession> openSession(HostPort server, boolean isAdmin) {
         return connect(server, isAdmin ? adminLogins : logins).thenApply(ServerSession::new);
-    }
-
-    /** Adds the blocked writes of a master. Runs on the event loop. */
-    private CompletableFuture<ServerStatus> addBlockedWrites(
-            HostPort server, SqlConnection connection, ServerStatus status) {
-        long now = System.nanoTime();
-        CommitStall stall = stalls.computeIfAbsent(server, unused -> new CommitStall());
-        if (!isMySql || !stall.observe(status, now)) {
-            return CompletableFuture.completedFuture(status);
-        }
-        return StatusQueries.waitingWrites(connection).thenCompose(waiters -> {
-            BlockedWrites blocked = stall.addWaiters(waiters.orElse(null), now);
-            if (blocked == null || blocked.cause() != BlockedWrites.Cause.LOCK) {
-                return CompletableFuture.completedFuture(status.with(blocked));
-            }
-            return StatusQueries.lockHolder(connection, status.flavor())
-                    .thenApply(blocked::withHolder)
-                    .thenApply(status::with);
-        });
     }
 
     /** An error after a long stall of this node proves nothing: the server may have stopped waiting for the login. */

@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
@@ -31,9 +32,36 @@ record DumpThreads(AdminSession admin, DatabaseProbe probe) {
 
     /** Carries out {@link Operation.KillDumpThread}. */
     boolean kill(Operation.KillDumpThread operation) throws ServerError, IOException {
+        Optional<List<String>> identified = withUuid(operation.id());
+        List<String> ids = identified.isPresent() ? identified.get() : withHost(operation);
+        if (!ids.isEmpty()) {
+            admin.checkGuard();
+            admin.session().kill(ids);
+        }
+        return !ids.isEmpty();
+    }
+
+    /** A receiver sets a user variable when it connects. Empty if the master cannot show those. */
+    private Optional<List<String>> withUuid(String uuid) throws ServerError, IOException {
+        List<String> needed = admin.flavor().dumpThreadPrivileges();
+        if (uuid.isEmpty()
+                || needed.isEmpty()
+                || !Privileges.missing(admin.session(), needed).isEmpty()) {
+            return Optional.empty();
+        }
+        List<Map<String, String>> threads = admin.run(
+                "select id as id, lower(convert(variable_value using ascii)) as uuid from information_schema.processlist"
+                        + " join performance_schema.user_variables_by_thread on thread_id = ps_thread_id(id)"
+                        + " where command like 'Binlog Dump%' and variable_name in ('replica_uuid', 'slave_uuid') limit 1000");
+        return Optional.of(ServerSession.ids(threads.stream()
+                .filter(thread -> uuid.equals(thread.get("uuid")))
+                .toList()));
+    }
+
+    private List<String> withHost(Operation.KillDumpThread operation) throws ServerError, IOException {
         HostPort replica = operation.replica();
         if (sharesHost(replica, operation.otherReplicas())) {
-            return false;
+            return List.of();
         }
         List<Map<String, String>> threads = admin.run(THREADS);
         long end = System.nanoTime() + LOOKUP_TIME.toNanos();
@@ -41,12 +69,7 @@ record DumpThreads(AdminSession admin, DatabaseProbe probe) {
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
         List<String> ids = idsOf(replica, threads);
-        if (ids.size() != 1) {
-            return false;
-        }
-        admin.checkGuard();
-        admin.session().kill(ids);
-        return true;
+        return ids.size() == 1 ? ids : List.of();
     }
 
     /**

@@ -27,7 +27,7 @@ final class Fencing {
     /**
      * After this time, a pending {@code set global read_only} has taken its lock, so that new writes queue behind it.
      */
-    private static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
+    static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
 
     /** Maximum number of client connections per query of the process list. */
     static final int MAX_CLIENTS = 1_000;
@@ -190,6 +190,7 @@ final class Fencing {
         CompletableFuture<?> settingReadOnly = locked.send(readOnly());
         String semiSync = "set global " + admin.last().semiSyncVariable(true, "enabled");
         boolean hasDisabledSemiSync = false;
+        Duration timeout = STATEMENT_TIMEOUT;
         try (ServerSession other = admin.connect()) {
             ServerSession.completesWithin(settingReadOnly, READ_ONLY_LOCK_DELAY);
             // the clients of a server that stays writable would only reconnect
@@ -203,15 +204,17 @@ final class Fencing {
                     ServerSession.completesWithin(settingReadOnly, KILLED_COMMIT_TIME);
                 }
                 // if the statement has ended, it may have failed, and the server may still be writable
-                if (!settingReadOnly.isDone()) {
+                if (!settingReadOnly.isDone() && isAnyAckAwaited(other)) {
                     admin.checkGuard();
                     hasDisabledSemiSync = true;
                     other.run(semiSync + " = 0", STATEMENT_TIMEOUT);
+                } else {
+                    timeout = TIMEOUT; // when a stalled disk returns, only the next attempt ends its commits
                 }
             }
         } finally {
             try {
-                admin.finish(locked, readOnly(), settingReadOnly, begin, STATEMENT_TIMEOUT);
+                admin.finish(locked, readOnly(), settingReadOnly, begin, timeout);
             } finally {
                 boolean isReadOnly = settingReadOnly.isDone() && !settingReadOnly.isCompletedExceptionally();
                 if (hasDisabledSemiSync && !isReadOnly) {
@@ -219,6 +222,12 @@ final class Fencing {
                 }
             }
         }
+    }
+
+    /** Commits that wait for a stalled disk must still find semi-sync on when it returns. */
+    private static boolean isAnyAckAwaited(ServerSession via) throws ServerError, IOException {
+        return !via.run("select id from information_schema.processlist where " + WAITS_FOR_ACK + " limit 1", TIMEOUT)
+                .isEmpty();
     }
 
     /** Carries out {@link Operation.DisconnectClients}. */

@@ -146,9 +146,11 @@ public record LoginCheck(
 
     private static List<String> recommended(Flavor flavor, boolean isAdmin) {
         return isAdmin
-                ? union(flavor.accountsPrivileges(), List.of(Privileges.LIST_TABLES))
+                ? union(
+                        union(flavor.accountsPrivileges(), flavor.dumpThreadPrivileges()),
+                        List.of(Privileges.LIST_TABLES))
                 : union(
-                        List.of(Privileges.PROCESS),
+                        union(List.of(Privileges.PROCESS), flavor.fullDiskPrivileges()),
                         union(flavor.heartbeatPrivileges(), flavor.lockHolderPrivileges()));
     }
 

@@ -122,6 +122,8 @@ public final class MySqlInspector implements AutoCloseable {
             return new WaitingCommits(admin).isSending();
         } else if (inspection instanceof Inspection.DisconnectWaitingUsers) {
             return new WaitingCommits(admin).disconnectUsers();
+        } else if (inspection instanceof Inspection.DisconnectStalledCommits) {
+            return new WaitingCommits(admin).disconnectStalled();
         } else if (inspection instanceof Inspection.RequestAck) {
             return new WaitingCommits(admin).requestAck();
         } else if (inspection instanceof Inspection.ReadPrivilegedUsers) {

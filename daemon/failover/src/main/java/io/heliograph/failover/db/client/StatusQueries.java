@@ -5,8 +5,6 @@ import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerAdvice;
 import io.heliograph.failover.db.ServerStatus;
-import io.heliograph.failover.db.ServerStatus.BlockedWrites;
-import io.heliograph.failover.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.failover.db.ServerStatus.Source;
 import io.heliograph.failover.db.SourceTls;
 import io.heliograph.kv.ServerText;
@@ -15,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -70,6 +67,7 @@ final class StatusQueries {
                   where variable_name = 'Uptime') as run,
                  (select group_concat(variable_name, '=', variable_value separator ' ') from performance_schema.global_variables
                   where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
+                      'performance_schema',
                       'replica_net_timeout', 'super_read_only', 'hostname', 'port', 'sync_binlog', 'innodb_flush_log_at_trx_commit',
                       'binlog_format', 'replica_skip_errors', 'replica_exec_mode', 'skip_replica_start')
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
@@ -158,7 +156,7 @@ final class StatusQueries {
     private static final String POSTGRES_STATUS =
             """
             select not pg_is_in_recovery() as writable, pg_has_role('pg_read_all_stats', 'usage') as may_read, r.status, r.sender_host, r.sender_port,
-                   case when pg_last_wal_receive_lsn() = pg_last_wal_replay_lsn() then 0
+                   case when pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() then 0
                         else round(extract(epoch from now() - pg_last_xact_replay_timestamp())) end as lag,
                    r.flushed_lsn || ' ' || r.last_msg_receipt_time as received, s.system_identifier as id,
                    extract(epoch from pg_postmaster_start_time()) as run,
@@ -169,34 +167,6 @@ final class StatusQueries {
                         else pg_current_wal_flush_lsn() end, '0/0') - '0/0' as position
             from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true"""
                     .replace("{standbys}", POSTGRES_STANDBYS);
-
-    /**
-     * Finds the writes that wait; needs the {@code PROCESS} privilege. It has one alternative for each kind of wait:
-     *
-     * <ul>
-     *   <li>A full disk or a global lock stops all writes. MySQL's backup lock stops only DDL.
-     *   <li>A commit counts only if it is slow, because those that bypass the binary log show no progress.
-     *   <li>Waits for an ACK or a table also occur while other clients commit. Only GTIDs can rule that out.
-     * </ul>
-     *
-     * <p>DDL and maintenance statements can wait for a lock that lets the applications write, so they do not count.
-     */
-    private static final String MYSQL_WAITING_WRITES =
-            """
-            select lower(state) as state, count(*) as clients, max(time) as seconds
-              from (select state, time, lower(substring_index(ltrim(left(coalesce(info, ''), 100)), ' ', 1)) as verb
-                      from information_schema.processlist
-                     where command in ('Query', 'Execute', 'Bulk_execute', 'Killed') and user <> 'system user') running
-             where (state like '%free space%'
-                    or state in ('Waiting for global read lock', 'Waiting for commit lock' /*M! , 'Waiting for backup lock' */)
-                    or time >= 3 and (state like '%commit%' or state like 'Waiting for semi-sync%')
-                    or @@global.log_bin /*!80000 and @@global.gtid_mode = 'ON' */
-                       and (state like 'Waiting for semi-sync%'
-                            or state like 'Waiting for table%' and verb not in ('select', 'show')))
-               and not ((state like '%lock' or state like '%flush')
-                        and verb in ('alter', 'analyze', 'backup', 'create', 'drop', 'flush', 'lock', 'optimize',
-                                     'rename', 'truncate'))
-             group by state""";
 
     private static final Pattern CONNECTION_ID = Pattern.compile("[0-9]{1,18}");
 
@@ -539,47 +509,13 @@ final class StatusQueries {
                 Map.of());
     }
 
-    /** The writes that wait on a MySQL or MariaDB server now; empty if there are none, or the query fails. */
-    static CompletableFuture<Optional<BlockedWrites>> waitingWrites(SqlConnection connection) {
-        return connection
-                .query(MYSQL_WAITING_WRITES)
-                .thenApply(rows -> rows.stream()
-                        .map(row -> new BlockedWrites(
-                                cause(row.getOrDefault("state", "")),
-                                number(row, "clients", 1),
-                                number(row, "seconds", 0),
-                                0))
-                        .reduce((one, other) -> new BlockedWrites(
-                                one.cause().compareTo(other.cause()) < 0 ? one.cause() : other.cause(),
-                                one.clients() + other.clients(),
-                                Math.max(one.seconds(), other.seconds()),
-                                0)))
-                .exceptionally(failure -> Optional.empty());
-    }
-
-    /** See {@link BlockedWrites#holder}. Never fails. */
-    static CompletableFuture<Long> lockHolder(SqlConnection connection, Flavor flavor) {
-        return connection
-                .query(flavor.lockHolderQuery())
-                .handle((rows, failure) -> failure == null ? onlyConnection(rows) : 0L);
-    }
-
     /** The {@code id} of the only row; 0 if there are more or fewer rows, or it is no number. */
     static long onlyConnection(List<Map<String, String>> rows) {
         String id = rows.size() == 1 ? rows.get(0).getOrDefault("id", "") : "";
         return CONNECTION_ID.matcher(id).matches() ? Long.parseLong(id) : 0;
     }
 
-    private static Cause cause(String state) {
-        if (state.contains("space")) {
-            return Cause.FULL_DISK;
-        }
-        return state.contains("semi-sync")
-                ? Cause.SEMI_SYNC_ACK
-                : state.endsWith("lock") || state.endsWith("flush") ? Cause.LOCK : Cause.COMMIT;
-    }
-
-    private static int number(Map<String, String> row, String column, int ifNull) {
+    static int number(Map<String, String> row, String column, int ifNull) {
         String text = row.get(column);
         return text == null ? ifNull : Integer.parseInt(text);
     }

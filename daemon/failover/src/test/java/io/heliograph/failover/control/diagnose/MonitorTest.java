@@ -135,7 +135,8 @@ class MonitorTest {
                 "dc1",
                 "dc1",
                 false,
-                Map.of());
+                Map.of(),
+                null);
     }
 
     private ClusterStatus status() {

@@ -153,7 +153,8 @@ class OverloadTest {
                 report.node(),
                 report.dataCentre(),
                 isOverloaded,
-                report.semiSyncOff());
+                report.semiSyncOff(),
+                report.reach());
     }
 
     @Test

@@ -387,7 +387,8 @@ class ProbeSchedulerTest {
                         "dc1",
                         "dc1",
                         false,
-                        Map.of())));
+                        Map.of(),
+                        null)));
         runFor(2);
         assertThat(report().changed()).isEmpty();
         assertThat(report().differences()).isEmpty();

@@ -62,14 +62,24 @@ public final class Erasures {
                 && server.missingOn(master).stream().noneMatch(server::hasPurged)
                 && sim.status().conditions().stream().noneMatch(each -> each.kind() == Condition.REBUILD_STALLED)
                 && sim.servers.all().stream()
-                        .anyMatch(each -> each != master
-                                && each.replicatesFrom(master)
-                                && each.isHealthy()
-                                && !each.isDelayed()
-                                && !each.hasMoreThan(master)
-                                && each.status()
-                                        .version()
-                                        .equals(server.status().version()));
+                        .filter(each ->
+                                each.status().version().equals(server.status().version()))
+                        .anyMatch(each -> each == master
+                                ? hasThirdCopy(server)
+                                : each.replicatesFrom(master)
+                                        && each.isHealthy()
+                                        && !each.isDelayed()
+                                        && !each.hasMoreThan(master));
+    }
+
+    /** Whether the leader reaches a complete copy that is neither the master nor this server. */
+    private boolean hasThirdCopy(SimServer server) {
+        return sim.servers.all().stream()
+                .anyMatch(each -> each != server
+                        && each != sim.master()
+                        && !erased.contains(each)
+                        && each.isHealthy()
+                        && sim.leader().reaches(each));
     }
 
     void onAck(Transaction transaction) {
@@ -117,6 +127,11 @@ public final class Erasures {
                 !rebuild.plan().isAutomatic()
                         || roles.of(server.address()).noLossProof().finding() != LossFinding.POSSIBLY_ACKNOWLEDGED,
                 "S7: an automatic rebuild erases released commits of " + server);
+        sim.check(
+                !rebuild.plan().isAutomatic()
+                        || sim.servers.all().stream()
+                                .anyMatch(each -> each != server && each != sim.master() && !erased.contains(each)),
+                "S7: an automatic rebuild erases " + server + ", the last other copy");
         erased.add(server);
         replacedWithoutLoss.remove(server);
         leftBehind.remove(server);

@@ -567,7 +567,8 @@ public final class Liveness {
         }
         // just after a publication, the status does not show the faults of the replicas yet
         return sim.servers.all().stream()
-                .filter(each -> each.hasMoreThan(master))
+                // under the master's id, a write on a replica that is behind gets a GTID that the master has, too
+                .filter(each -> each.hasMoreThan(master) && !each.hasTakenDuplicateId)
                 .map(each -> each + " has data that the master lacks")
                 .findFirst()
                 .orElse("");

@@ -674,7 +674,7 @@ public final class Safety {
                     || leader.applyLagMillis > 0
                     || !leader.reaches(server)
                     || server.isOutOfConnections()
-                    || server.isDiskFull()) {
+                    || !server.canWriteToDisk()) {
                 onInterference(server, 0);
             }
             visibleAt[server.index()] = isVisible(server) ? sim.now() : visibleAt[server.index()];

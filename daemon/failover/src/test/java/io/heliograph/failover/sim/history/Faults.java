@@ -37,6 +37,7 @@ public final class Faults {
         TOUCH_REPLICAS_AS_MASTER_DIES(2, false),
         OUT_OF_CONNECTIONS(4, false),
         FULL_DISK(3, true),
+        STALLED_DISK(3, false),
         ERRANT_TRANSACTION(3, false),
         BLOCK_APPLIER(3, true),
         BREAK_APPLIER(2, true),
@@ -240,6 +241,7 @@ public final class Faults {
             case TOUCH_REPLICAS_AS_MASTER_DIES -> touchReplicasAsMasterDies();
             case OUT_OF_CONNECTIONS -> now(() -> exhaust(server), () -> server.setOutOfConnections(false));
             case FULL_DISK -> toggle(server::setDiskFull);
+            case STALLED_DISK -> toggle(server::setDiskStalled);
             case ERRANT_TRANSACTION -> once(() -> writeErrant(server));
             case BLOCK_APPLIER -> toggle(server::setApplierBlocked);
             case BREAK_APPLIER -> now(() -> server.setApplierBroken(true), () -> repairApplier(server));

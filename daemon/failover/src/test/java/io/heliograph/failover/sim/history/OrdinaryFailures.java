@@ -45,6 +45,12 @@ final class OrdinaryFailures {
     /** Time for a crashed server to return, and for the status to show a change. */
     private static final long NOTICE_MILLIS = 4_000;
 
+    /** After a little more than this, the failover of a master with a stalled disk begins. */
+    private static final long STALL_MILLIS = 28_000;
+
+    private static final long HANDOVER_MILLIS = 10_000;
+    private static final long SLOW_LINK_MILLIS = 20_000;
+
     private final Simulation sim;
     private final Faults faults;
     private final Liveness liveness;
@@ -179,8 +185,18 @@ final class OrdinaryFailures {
         if (isPostponed) {
             sim.operator.pause(oneIn(2) ? null : faults.any(presentServers()), faults.any(DURATIONS));
         }
-        int scope = random.nextInt(10);
-        if (scope == 0 && restoreNode == null) {
+        int scope = random.nextInt(13);
+        if (scope == 10) {
+            stallDisk(server);
+        } else if (scope == 11 && restoreNode == null) {
+            sim.trace("FAULT: " + sim.leader() + " loses its route to " + server);
+            restoreNode = faults.inject(Kind.HIDE_SERVER_FROM_NODE, server, sim.leader(), 0);
+            sim.run(HANDOVER_MILLIS);
+        } else if (scope == 12 && server != sim.master() && survivesWithout(List.of(server))) {
+            sim.trace("FAULT: the link of " + server + " stays slow");
+            server.setReceiveLag(SLOW_LINK_MILLIS);
+            down.put(server, () -> server.setReceiveLag(0));
+        } else if (scope == 0 && restoreNode == null) {
             Runnable end = inject(faults.any(OF_NODE), server);
             if (oneIn(2)) {
                 restoreNode = end;
@@ -263,6 +279,20 @@ final class OrdinaryFailures {
     private boolean sharesDataCentreWithDownServer(SimServer server) {
 
         return down.keySet().stream().anyMatch(each -> sim.setup.areNeighbours(each, server));
+    }
+
+    /** Only ACKs fence a master whose disk can return at any moment. */
+    private void stallDisk(SimServer server) {
+        Runnable end = inject(Kind.STALLED_DISK, server);
+        if (survivesWithout(List.of(server)) && (server != sim.master() || sim.setup.requiredAcks > 0)) {
+            sim.run(STALL_MILLIS + random.nextLong(NOTICE_MILLIS * 2));
+            if (!oneIn(3)) {
+                sim.trace(server + " stays down");
+                down.put(server, end);
+                return;
+            }
+        }
+        endLater(end);
     }
 
     private void failServer(SimServer server, boolean isPostponed) {

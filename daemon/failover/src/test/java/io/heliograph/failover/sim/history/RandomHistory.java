@@ -276,7 +276,8 @@ final class RandomHistory {
     private boolean awaitSteadyState() {
         SimServer master = sim.master();
         // readiness notices a blocked applier or receiver by its lag of ten seconds
-        boolean isBlocked = sim.servers.all().stream().anyMatch(each -> each.isApplierBlocked() || each.isDiskFull());
+        boolean isBlocked =
+                sim.servers.all().stream().anyMatch(each -> each.isApplierBlocked() || !each.canWriteToDisk());
         long millis = Math.max(0, sim.interferenceEndsAt - sim.now()) + (isBlocked ? 14_000 : 6_000);
         // a replica that has only just reconnected is a candidate before readiness can say so
         long connected = connectedReplicas();

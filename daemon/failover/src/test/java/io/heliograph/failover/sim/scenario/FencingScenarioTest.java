@@ -45,6 +45,7 @@ class FencingScenarioTest extends Scenario {
 
     /** The other nodes and the replicas lose the master, but the local node still reaches every server. */
     private void cutMasterFromMajority() {
+        sim.log.dropsTransfers = true;
         sim.network.cut(List.of(Network.host(db1)), List.of(1, 2, Network.host(db2), Network.host(last)));
     }
 

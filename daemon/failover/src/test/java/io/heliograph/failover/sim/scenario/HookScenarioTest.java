@@ -338,6 +338,7 @@ class HookScenarioTest extends Scenario {
     @Test
     void when_most_nodes_see_the_master_write_again_after_a_veto_then_the_hook_waits_and_the_loss_limit_follows() {
         start(Setup.asynchronous(MYSQL, 2).hook(PRE_FAILOVER, FAILS));
+        sim.log.dropsTransfers = true;
         cutFromMaster(db2);
         sim.network.cut(Network.host(db1), Network.host(sim.leader()));
         Runnable reconnect = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));

@@ -283,7 +283,8 @@ class LastingFaultsScenarioTest extends Scenario {
     @ParameterizedTest
     @ValueSource(strings = {"strict", "two ACKs", "shared host", "reaches the master", "reaches a follower"})
     void when_one_condition_is_unmet_then_a_silent_replica_stays_a_member(String cause) {
-        Setup setup = Setup.semiSync(MYSQL, 4).requiredAcks(cause.equals("two ACKs") ? 2 : 1);
+        Setup setup = Setup.semiSync(cause.equals("shared host") ? MARIADB : MYSQL, 4)
+                .requiredAcks(cause.equals("two ACKs") ? 2 : 1);
         start(cause.equals("strict") ? setup.strict() : setup);
         last.sharesHost = cause.equals("shared host");
         switch (cause) {
@@ -304,6 +305,44 @@ class LastingFaultsScenarioTest extends Scenario {
     }
 
     /** Returns when {@code db3} has vanished. It is frozen, retries its connection often, and has a new address. */
+    @Test
+    void when_a_silent_mysql_replica_shares_its_address_then_it_still_vanishes() {
+        start(Setup.semiSync(MYSQL, 4));
+        last.sharesHost = true;
+
+        last.powerOff();
+
+        expectVanished(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_vanished_replica_restarts_and_catches_an_unsent_commit_then_both_are_rebuilt_without_an_alarm(
+            String version) {
+        start(Setup.semiSync(version, 3).autoRebuild());
+        last.powerOff();
+        expectVanished(last);
+        Runnable heal = cutFromMaster(db2);
+        db1.write();
+        db1.powerOff();
+        heal.run();
+        expectReplacement();
+        db1.restart(true);
+        sim.run(1_000);
+
+        last.restart(true);
+        last.replicate();
+
+        assertThat(last.hasMoreThan(db2)).isTrue();
+        sim.expect("both servers are replicas again", 90_000, () -> {
+            assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();
+            return db1.replicatesFrom(db2)
+                    && last.replicatesFrom(db2)
+                    && sim.cluster().roles().isProtected();
+        });
+        assertThat(sim.erasures.count()).isEqualTo(2);
+    }
+
     private void startWithVanishedReplica(Setup setup) {
         start(setup);
         last.evadesBar = true;

@@ -71,6 +71,19 @@ class ReadReplicasScenarioTest extends Scenario {
         return sim.nodes.stream().allMatch(node -> passesCheck(node, server));
     }
 
+    @Test
+    void when_the_link_of_a_replica_is_slow_then_it_leaves_although_its_applier_keeps_up() {
+        startPublishing(Setup.semiSync(MARIADB, 3));
+
+        // it goes on receiving, at a quarter of the master's rate
+        sim.every(100, () -> last.setReceiveLag(last.receiveLagMillis() + 75));
+
+        sim.expect("it has left the list", 30_000, () -> !isListed(last));
+        assertThat(last.status().lagSeconds()).isZero();
+        assertThat(sim.nodes).noneMatch(node -> passesCheck(node, last));
+        assertThat(isListed(db2)).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void when_a_replica_dies_or_hangs_then_it_leaves_within_fifteen_seconds(boolean hangs) {

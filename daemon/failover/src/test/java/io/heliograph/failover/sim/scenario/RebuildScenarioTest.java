@@ -756,13 +756,15 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
-    void when_no_replica_has_the_release_of_an_errant_old_master_then_the_advice_is_a_manual_rebuild() {
-        startWithErrantOldMaster(
-                three(MARIADB).version(2, SimServer.NEWER_MARIADB).autoRebuild());
+    void when_no_server_has_the_release_of_an_errant_old_master_then_the_advice_is_a_manual_rebuild() {
+        startWithErrantOldMaster(three(MARIADB)
+                .version(2, SimServer.NEWER_MARIADB)
+                .version(3, SimServer.NEWER_MARIADB)
+                .autoRebuild());
         sim.run(5_000);
 
         assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000))
-                .containsIgnoringCase(RebuildText.NO_HEALTHY_REPLICA)
+                .containsIgnoringCase(RebuildText.NO_AUTOMATIC_DONOR)
                 .contains("heliograph rebuild");
     }
 

@@ -39,6 +39,30 @@ class StallScenarioTest extends Scenario {
         db1.thaw();
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "default, 600, 1000",
+        "another delay, 1500, 2000",
+        "asynchronous, 1400, 2000",
+        "a replica has not tried again, 1400, 2000"
+    })
+    void when_the_master_crashes_then_only_a_proven_crash_gets_less_than_the_delay(
+            String kind, int earliestMillis, int latestMillis) {
+        Setup setup = kind.equals("asynchronous") ? Setup.asynchronous(MYSQL, 3) : Setup.semiSync(MYSQL, 3);
+        start(kind.equals("another delay") ? setup.timing(1_500, HOUR) : setup);
+        if (kind.contains("replica")) {
+            last.stopReceiver();
+            last.setConnectTime(10_000);
+            last.startReceiver();
+        }
+
+        db1.kill();
+
+        expectNoFailover(earliestMillis);
+        sim.expect("the failover starts", latestMillis - earliestMillis, () -> sim.cluster()
+                .isReparenting());
+    }
+
     private Runnable cutNodesFromMaster() {
         return sim.network.cut(sim.nodes.stream().map(Network::host).toList(), List.of(Network.host(db1)));
     }
@@ -177,8 +201,10 @@ class StallScenarioTest extends Scenario {
 
         sim.expect("a dead master", 2_950, () -> sim.status().has(Condition.DEAD_MASTER));
 
-        assertThat(sim.status().message())
-                .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s");
+        assertThat(sim.status().message()).doesNotContain("blocked");
+        sim.run(100);
+        assertThat(sim.nodes).anySatisfy(node -> assertThat(node.status().message())
+                .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s"));
     }
 
     @Test

@@ -73,7 +73,9 @@ public sealed interface Command {
         BATCH(Batch.class),
         STAMPED(Stamped.class),
         CONFIRM_TOKEN(ConfirmToken.class),
-        VERIFY_MASTER(VerifyMaster.class);
+        VERIFY_MASTER(VerifyMaster.class),
+        BEGIN_MAINTENANCE(BeginMaintenance.class),
+        MAINTAIN_DATA_CENTRE(MaintainDataCentre.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -383,6 +385,39 @@ public sealed interface Command {
         }
     }
 
+    /**
+     * Begins the maintenance of a replica that sends ACKs, unless too few others would be left. Those in maintenance do not count, nor those outside the semi-sync set of a lossless cluster.
+     *
+     * @param others the other replicas that the proposer has seen send ACKs
+     * @param requiredAcks for each commit
+     */
+    record BeginMaintenance(Pause pause, List<HostPort> others, int requiredAcks) implements Command {
+
+        /** The {@link FormatLevel} that has introduced it. */
+        public static final int LEVEL = 2;
+
+        public BeginMaintenance {
+            others = List.copyOf(others);
+        }
+    }
+
+    /**
+     * Begins or ends the maintenance of a data centre, and ends each one that has expired.
+     *
+     * @param dataCentre empty for none
+     * @param until in milliseconds since 1970; a time in the past ends it
+     * @param decidedAt time on the proposing node, in milliseconds since 1970
+     */
+    record MaintainDataCentre(String dataCentre, long until, long decidedAt, String reason) implements Command {
+
+        /** The {@link FormatLevel} that has introduced it. */
+        public static final int LEVEL = 2;
+
+        public MaintainDataCentre {
+            checkReason(reason);
+        }
+    }
+
     /** Lets a caller use the HTTP API of every node. */
     record CreateToken(AccessToken token) implements Command {}
 
@@ -635,7 +670,8 @@ public sealed interface Command {
     }
 
     /**
-     * Changes the alias of a cluster and publishes its master under the new one. The keys of the old alias stay.
+     * Changes the alias of a cluster and publishes its master under the new one. The keys of the old alias
+     * follow the master from {@link FormatLevel#FORMER_ALIASES} on, and otherwise stay as they are.
      *
      * @param from old alias
      * @param to new alias; see {@link #checkAlias}

@@ -1,5 +1,6 @@
 package io.heliograph.command;
 
+import io.heliograph.command.failover.AddressRange;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
 import io.heliograph.command.failover.LossOutcome;
@@ -26,6 +27,9 @@ public final class FormatLevel {
     /** The level of a restored group, which can suspend tokens and hold masters back. */
     public static final int RESTORED = 2;
 
+    /** The level from which the keys of a renamed cluster's old alias follow its master. */
+    public static final int FORMER_ALIASES = 2;
+
     /** What this version can read. */
     public static final Support SUPPORTED = new Support(
             2,
@@ -41,7 +45,15 @@ public final class FormatLevel {
                     Map.entry("heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL),
                     Map.entry("heliograph.log.Command.finish_migration", Command.FinishMigration.LEVEL),
                     Map.entry("heliograph.log.GroupState.is_migrating", Command.FinishMigration.LEVEL),
-                    Map.entry("heliograph.log.Command.confirm_token", RESTORED),
+                    Map.entry("heliograph.log.Placement.admitted", AddressRange.LEVEL),
+Map.entry("heliograph.log.Placement.binlog_clients", AddressRange.LEVEL),
+Map.entry("heliograph.log.Command.begin_maintenance", Command.BeginMaintenance.LEVEL),
+Map.entry("heliograph.log.Refused.last_ack_sender", Command.BeginMaintenance.LEVEL),
+Map.entry("heliograph.log.Command.maintain_data_centre", Command.MaintainDataCentre.LEVEL),
+Map.entry("heliograph.log.GroupState.data_centre_maintenance", Command.MaintainDataCentre.LEVEL),
+Map.entry("heliograph.log.FailoverRestrictions.avoided_data_centres", Command.MaintainDataCentre.LEVEL),
+Map.entry("heliograph.log.GroupState.former_heads", FORMER_ALIASES),
+Map.entry("heliograph.log.Command.confirm_token", RESTORED),
                     Map.entry("heliograph.log.Command.verify_master", RESTORED),
                     Map.entry("heliograph.log.AccessTokens.suspension", RESTORED),
                     Map.entry("heliograph.log.GroupState.unverified_aliases", RESTORED)));

@@ -1,5 +1,7 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.Command.DeclareCluster;
+import io.heliograph.command.FormatLevel;
 import static io.heliograph.fsm.Results.outOfService;
 import static io.heliograph.fsm.Results.rejectDuringSwitchover;
 import static io.heliograph.fsm.Results.unchanged;
@@ -40,13 +42,23 @@ final class ClusterCommands {
         Optional<RegisteredCluster> known = now.clusters().get(set.alias());
         if (known.isPresent()) {
             return unchanged(now, known.get());
+        } else if (isFormerAlias(now, set.alias())) {
+            return new Refused.AliasInUse(set.alias());
         }
         Done published = publisher.publishNewMaster(now, index, set, known, null, MasterChange.Kind.PUBLISHED, "");
         ClusterSettings settings = command.settings();
         if (settings != null) {
-            now.clusters().put(configured(now.clusters().get(set.alias()).orElseThrow(), settings));
+            now.clusters().put(configured(now, now.clusters().get(set.alias()).orElseThrow(), settings));
         }
         return published;
+    }
+
+    static CommandResult declare(ReplicatedState now, DeclareCluster command) {
+        return isFormerAlias(now, command.alias()) ? new Refused.AliasInUse(command.alias()) : withoutKeys(now.clusters().declare(command.alias()));
+    }
+
+    private static boolean isFormerAlias(ReplicatedState now, String alias) {
+        return now.clusters().formerAliases().current(alias).isPresent();
     }
 
     CommandResult configure(ReplicatedState now, long index, ConfigureCluster command) {
@@ -72,7 +84,7 @@ final class ClusterCommands {
                 return outOfService(cluster, server);
             }
         }
-        RegisteredCluster configured = next == null ? cluster.withMonitoring(null) : configured(cluster, next);
+        RegisteredCluster configured = next == null ? cluster.withMonitoring(null) : configured(now, cluster, next);
         now.clusters().put(configured);
         pruneReplicaList(now, index, cluster);
         // without monitoring, nothing else would publish a withdrawn master again
@@ -88,11 +100,11 @@ final class ClusterCommands {
         }
     }
 
-    private static RegisteredCluster configured(RegisteredCluster cluster, ClusterSettings settings) {
-        return cluster.withMonitoring(monitoring(cluster, settings))
+    private static RegisteredCluster configured(ReplicatedState now, RegisteredCluster cluster, ClusterSettings settings) {
+        return MaintenanceCommands.withAvoidedDataCentres(now, cluster.withMonitoring(monitoring(cluster, settings))
                 .withPolicy(settings.policy())
                 .withRoles(roles(cluster, settings))
-                .withRestrictions(cluster.restrictions().retaining(settings.servers()));
+                .withRestrictions(cluster.restrictions().retaining(settings.servers())));
     }
 
     /** Applies the settings, and keeps the eligibility and identity of the servers that stay. */
@@ -145,6 +157,9 @@ final class ClusterCommands {
     }
 
     CommandResult setAlias(ReplicatedState now, long index, SetAlias command) {
+        if (now.clusters().formerAliases().current(command.from()).equals(Optional.of(command.to()))) {
+            return unchanged(now, now.clusters().get(command.to()).orElseThrow());
+        }
         return unlessSwitchingOver(now, command.from(), cluster -> rename(now, index, cluster, command));
     }
 
@@ -183,17 +198,20 @@ final class ClusterCommands {
         if (recipient.isPresent()) {
             return outOfService(cluster, recipient.get());
         }
-        if (now.clusters().get(command.to()).isPresent()) {
+        if (now.clusters().named(command.to()).filter(other -> !other.alias().equals(command.from())).isPresent()) {
             return new Refused.AliasInUse(command.to());
         }
         Revision revision = Revision.of(now.epoch(), index);
         List<String> heads = new ArrayList<>();
         if (now.isBlank(cluster)) {
-            // the keys of the old alias stay as they are from now on
+            // below FORMER_ALIASES, the keys of the old alias stay as they are from now on
             Publisher.publish(now, cluster.withRevision(revision), command.decidedAt(), heads);
         }
         if (now.clusters().isUnverified(command.from())) {
             now.clusters().markUnverified(command.to());
+        }
+        if (now.level() >= FormatLevel.FORMER_ALIASES) {
+            keepFormerAlias(now, cluster, command.to());
         }
         now.clusters().remove(command.from());
         pruneReplicaList(now, index, cluster);
@@ -212,15 +230,27 @@ final class ClusterCommands {
         return new Done(revision, true, set.entries());
     }
 
+    private static void keepFormerAlias(ReplicatedState now, RegisteredCluster cluster, String next) {
+        FormerAliases former = now.clusters().formerAliases();
+        former.headOf(next).ifPresent(former::remove);
+        former.headsOf(cluster.alias()).forEach(head -> former.add(head, next));
+        former.add(cluster.head(), next);
+        now.history().updateAll(change -> change.alias().equals(cluster.alias()) ? change.withAlias(next) : change);
+    }
+
     private Done removeCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
         // its keys stay as they are from now on
         Done done = now.isBlank(cluster) ? publisher.republish(now, index, cluster) : withoutKeys(true);
+        now.clusters().formerAliases().headsOf(cluster.alias()).forEach(now.clusters().formerAliases()::remove);
         now.clusters().remove(cluster.alias());
         pruneReplicaList(now, index, cluster);
         return done;
     }
 
     private Done deleteCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
+        for (String head : now.clusters().formerAliases().headsOf(cluster.alias())) {
+            now.desired().owning(head).ifPresent(set -> publisher.delete(now, index, set));
+        }
         now.clusters().remove(cluster.alias());
         pruneReplicaList(now, index, cluster);
         return now.desired()

@@ -65,6 +65,7 @@ public final class ClusterRegistry {
     /** Aliases of the clusters that monitor each server, sorted. Looked up for every database connection. */
     private final Map<HostPort, NavigableSet<String>> aliasesByServer = new ConcurrentHashMap<>();
 
+    private final FormerAliases formerAliases = new FormerAliases();
     private final NavigableSet<String> waiting = new ConcurrentSkipListSet<>();
 
     private final NavigableSet<String> unverified = new ConcurrentSkipListSet<>();
@@ -84,6 +85,20 @@ public final class ClusterRegistry {
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(lookup.get(alias));
+    }
+
+    public FormerAliases formerAliases() {
+        return formerAliases;
+    }
+
+    /** As {@link #get}, but also by a former alias. */
+    public Optional<RegisteredCluster> named(String alias) {
+        return get(alias).or(() -> formerAliases.current(alias).flatMap(this::get));
+    }
+
+    /** As {@link #ofHead}, but also for the keys of a former alias. */
+    Optional<RegisteredCluster> publishedAt(String head) {
+        return ofHead(head).or(() -> formerAliases.followedBy(head).flatMap(this::get));
     }
 
     /** Finds a registered or declared alias that differs from this one only by case. */
@@ -126,7 +141,7 @@ public final class ClusterRegistry {
 
     private Optional<RegisteredCluster> find(String hint, Function<HostPort, Stream<String>> matches) {
         String address = hint.contains(":") ? hint : hint + ":" + DEFAULT_PORT;
-        return get(hint)
+        return named(hint)
                 .or(() -> get(address))
                 .or(() -> only(address, matches))
                 .or(() -> only(address, name -> aliasesAt(NAME, name)));

@@ -62,9 +62,9 @@ public final class DesiredState {
         this.clusters = clusters;
     }
 
-    /** Whether this is the head key of a registered cluster; false for plain entries, too. */
+    /** Whether the keys with this head follow a registered cluster; false for plain entries, too. */
     public boolean isOfCluster(String head) {
-        return clusters.ofHead(head).isPresent();
+        return clusters.publishedAt(head).isPresent();
     }
 
     /**
@@ -72,8 +72,8 @@ public final class DesiredState {
      * {@link ClusterRegistry#isUnverified unverified} cluster. A failover can still empty the keys, which is its fence.
      */
     public boolean isUnverified(String head) {
-        return clusters.isUnverified(aliasIn(head))
-                && clusters.ofHead(head)
+        return clusters.isUnverified(clusters.formerAliases().followedBy(head).orElseGet(() -> aliasIn(head)))
+                && clusters.publishedAt(head)
                         .map(cluster -> !(cluster.isDemoting()
                                 && get(head).filter(WriteSet::isBlank).isPresent()))
                         .orElseGet(() -> isReplicaList(head));
@@ -115,7 +115,7 @@ public final class DesiredState {
      * new revision since. Call it before {@link #get}.
      */
     public Optional<Revision> inherited(String head) {
-        return Optional.ofNullable(inherited.get(head));
+        return Optional.ofNullable(inherited.get(head)).or(() -> clusters.publishedAt(head).map(cluster -> inherited.get(cluster.head())));
     }
 
     /** Whether the group was restored from a snapshot, and keeps the masters that are newer in a store. */
@@ -176,9 +176,9 @@ public final class DesiredState {
         withoutDeletions.addAndGet(set.isDeletion() ? 0 : -1);
     }
 
-    /** Returns the write set of the registered cluster with this alias. */
+    /** Returns the write set of this alias or former alias of a registered cluster. */
     public Optional<WriteSet> ofCluster(String alias) {
-        return clusters.get(alias).flatMap(cluster -> get(cluster.head()));
+        return clusters.get(alias).map(RegisteredCluster::head).or(() -> clusters.formerAliases().headOf(alias)).flatMap(this::get);
     }
 
     /** Returns the write set with this head, even if it is a deletion. */

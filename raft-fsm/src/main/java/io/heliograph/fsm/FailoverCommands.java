@@ -45,6 +45,9 @@ final class FailoverCommands {
             case RECORD_LOSS -> withoutKeys(
                     now.history().recordLoss((RecordLoss) command, Revision.of(now.epoch(), index)));
             case PAUSE -> reparents.pause(now, (Pause) command, by);
+            case BEGIN_MAINTENANCE -> MaintenanceCommands.refusal(now, (Command.BeginMaintenance) command)
+                    .orElseGet(() -> reparents.pause(now, ((Command.BeginMaintenance) command).pause(), by));
+            case MAINTAIN_DATA_CENTRE -> MaintenanceCommands.maintainDataCentre(now, (Command.MaintainDataCentre) command, by);
             default -> throw new IllegalArgumentException(command.type() + " is no command of the failover");
         };
     }

@@ -92,6 +92,8 @@ final class GroupCommands {
             }
         }
         old.clusters().waiting().forEach(next.clusters()::declare);
+        old.clusters().formerAliases().byHead().forEach(next.clusters().formerAliases()::add);
+        next.setDataCentreMaintenance(old.dataCentreMaintenance());
         old.history().all().forEach(next.history()::add);
         next.setTokens(TokenCommands.restored(old.tokens(), admin));
         next.setStores(old.stores());

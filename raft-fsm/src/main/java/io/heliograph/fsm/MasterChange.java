@@ -65,6 +65,10 @@ public record MasterChange(
         return with(timeline, measured, recorded.value(), outcomeAtPromotionOrNull);
     }
 
+    MasterChange withAlias(String next) {
+        return new MasterChange(next, kind, from, to, reason, revision, decidedAt, by, timeline, loss, lossRevision, outcomeAtPromotionOrNull);
+    }
+
     MasterChange with(LossOutcome outcome) {
         return with(timeline, loss, lossRevision, outcome);
     }

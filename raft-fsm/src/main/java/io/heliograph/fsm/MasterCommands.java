@@ -35,6 +35,9 @@ final class MasterCommands {
     CommandResult setMaster(ReplicatedState now, long index, SetMaster command, String by) {
         long generation = command.generation();
         Optional<RegisteredCluster> known = now.clusters().get(command.alias());
+        if (now.clusters().formerAliases().current(command.alias()).isPresent()) {
+            return new Refused.ClusterChanged(command.alias()); // it was renamed after the check of this master
+        }
         boolean isAwaited =
                 command.expected() == null && now.clusters().waiting().contains(command.alias());
         if (known.isEmpty() && !command.register() && !isAwaited) {
@@ -90,6 +93,7 @@ final class MasterCommands {
         Revision stored = command.stored();
         RegisteredCluster cluster = now.clusters().get(set.alias()).orElse(null);
         if (stored.epoch() >= now.epoch()
+                || now.clusters().formerAliases().current(set.alias()).isPresent()
                 || !now.desired().isOutdatedBy(head, stored)
                 || (cluster != null
                         && (!cluster.head().equals(head)

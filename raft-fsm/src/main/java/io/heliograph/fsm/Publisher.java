@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.kv.Entry;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.FailoverRestrictions;
@@ -52,6 +53,7 @@ final class Publisher {
     void announceVerified(ReplicatedState now) {
         for (RegisteredCluster cluster : now.clusters().takeVerified()) {
             List<String> heads = new ArrayList<>(List.of(cluster.head()));
+            heads.addAll(now.clusters().formerAliases().headsOf(cluster.alias()));
             now.desired().replicaList(cluster.alias()).ifPresent(list -> heads.add(list.key()));
             listener.changed(heads);
         }
@@ -132,6 +134,7 @@ final class Publisher {
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
         now.desired().inherited.compute(next.head(), (head, before) -> inherited);
+        now.clusters().formerAliases().headsOf(next.alias()).forEach(now.desired().inherited::remove);
         if (isChange) {
             now.history()
                     .add(new MasterChange(
@@ -206,6 +209,12 @@ final class Publisher {
      */
     static WriteSet publish(ReplicatedState now, RegisteredCluster cluster, WriteSet set, List<String> changed) {
         changed.addAll(now.desired().put(set));
+        for (String former : now.clusters().formerAliases().headsOf(cluster.alias())) {
+            List<Entry> entries = set.entries().stream()
+                    .map(entry -> new Entry(former + entry.key().substring(set.head().length()), entry.value()))
+                    .toList();
+            changed.addAll(now.desired().put(new WriteSet(set.revision(), set.decidedAt(), set.action(), entries)));
+        }
         now.clusters().put(cluster);
         return set;
     }
@@ -228,8 +237,10 @@ final class Publisher {
                         .get(cluster.head())
                         .orElseGet(() -> writeSet(cluster, decidedAt))
                         .withRevision(cluster.revision());
+        List<String> heads = new ArrayList<>();
         now.clusters().put(cluster);
-        listener.changed(now.desired().put(set));
+        publish(now, cluster, set, heads);
+        listener.changed(heads);
         return new Done(set.revision(), true, set.entries());
     }
 
@@ -246,6 +257,7 @@ final class Publisher {
         Revision revision = Revision.of(now.epoch(), index);
         List<String> heads = now.desired().put(WriteSet.deletion(revision, set.keys()));
         now.desired().inherited.remove(set.head());
+        now.clusters().formerAliases().remove(set.head());
         listener.changed(heads);
         return new Done(revision, true, List.of(), set.keys());
     }

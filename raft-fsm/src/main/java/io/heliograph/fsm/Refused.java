@@ -167,6 +167,20 @@ public sealed interface Refused extends CommandResult {
         }
     }
 
+    /** Without this replica, too few would send ACKs. */
+    record LastAckSender(HostPort server) implements Refused {
+        @Override
+        public Reason reason() {
+            return Reason.OUT_OF_SERVICE;
+        }
+
+        @Override
+        public String message() {
+            return "without " + server + ", too few replicas would send ACKs, so writes would stop or have only one"
+                    + " copy; bring another replica back first, or add --force";
+        }
+    }
+
     /** The key does not exist. */
     record UnknownKey(String key) implements Refused {
         @Override

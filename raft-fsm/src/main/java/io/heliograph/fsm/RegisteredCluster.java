@@ -149,6 +149,16 @@ public record RegisteredCluster(
         return restrictions.pausedUntil(server) > millis;
     }
 
+    /** Returns the declared data centre of a server. */
+    public Optional<String> dataCentreOf(HostPort server) {
+        return monitoring().map(each -> each.placement().dataCentres().get(server));
+    }
+
+    /** Whether a server is in a data centre that is in maintenance. */
+    public boolean isAvoided(HostPort server) {
+        return dataCentreOf(server).filter(restrictions.avoidedDataCentres()::contains).isPresent();
+    }
+
     RegisteredCluster withRevision(Revision next) {
         return published(alias, prefix, master, next);
     }

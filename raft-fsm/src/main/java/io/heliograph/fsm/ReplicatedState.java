@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import java.util.Map;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.kv.Revision;
@@ -26,6 +27,7 @@ public final class ReplicatedState {
     private volatile KnownStores stores = KnownStores.NONE;
     private volatile long notified;
     private volatile Pause pause = Pause.NONE;
+    private volatile Map<String, Pause> dataCentreMaintenance = Map.of();
     private volatile RecentFailovers recentFailovers = RecentFailovers.NONE;
     private volatile int level = FormatLevel.FIRST;
     private volatile long epoch;
@@ -124,6 +126,15 @@ public final class ReplicatedState {
 
     void setPause(Pause next) {
         pause = next;
+    }
+
+    /** By data centre. Includes one that has expired, until the leader has recorded its end. */
+    public Map<String, Pause> dataCentreMaintenance() {
+        return dataCentreMaintenance;
+    }
+
+    void setDataCentreMaintenance(Map<String, Pause> next) {
+        dataCentreMaintenance = Map.copyOf(next);
     }
 
     public RecentFailovers recentFailovers() {

@@ -48,7 +48,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             List<String> replicaLists,
             List<LatestWrites.LatestWrite> latestWrites,
             long droppedStamp,
-            List<String> unverifiedAliases) {
+            List<String> unverifiedAliases, Map<String, String> formerHeads, Map<String, Pause> dataCentreMaintenance) {
         static GroupState of(
                 String name,
                 ReplicatedState state,
@@ -75,7 +75,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     List.copyOf(state.desired().replicaLists),
                     latestWrites,
                     state.latestWrites().droppedStamp(),
-                    state.clusters().unverified());
+                    state.clusters().unverified(), state.clusters().formerAliases().byHead(), state.dataCentreMaintenance());
         }
     }
 
@@ -117,6 +117,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         clusters.forEach(state.clusters()::put);
         group.waitingAliases.forEach(state.clusters()::declare);
         group.unverifiedAliases.forEach(state.clusters()::markUnverified);
+        group.formerHeads.forEach(state.clusters().formerAliases()::add);
+        state.setDataCentreMaintenance(group.dataCentreMaintenance);
         group.history.forEach(state.history()::add);
         state.history().flush();
         state.setTokens(group.tokens);

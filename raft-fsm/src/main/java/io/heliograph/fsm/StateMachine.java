@@ -72,6 +72,8 @@ public final class StateMachine {
             Command.Type.REMOVE_CLUSTER,
             Command.Type.DELETE_CLUSTER,
             Command.Type.PAUSE,
+            Command.Type.BEGIN_MAINTENANCE,
+            Command.Type.MAINTAIN_DATA_CENTRE,
             Command.Type.REJOIN,
             Command.Type.BEGIN_REBUILD,
             Command.Type.ABORT_REBUILD,
@@ -187,7 +189,7 @@ public final class StateMachine {
             case BARRIER -> withoutKeys(false);
             case SET_MASTER -> masters.setMaster(now, index, (SetMaster) command, by);
             case ADD_CLUSTER -> clusters.addCluster(now, index, (AddCluster) command);
-            case DECLARE_CLUSTER -> withoutKeys(now.clusters().declare(((DeclareCluster) command).alias()));
+            case DECLARE_CLUSTER -> ClusterCommands.declare(now, (DeclareCluster) command);
             case CONFIGURE_CLUSTER -> clusters.configure(now, index, (ConfigureCluster) command);
             case SET_REPLICAS -> replicas.setReplicas(now, index, (Command.SetReplicas) command);
             case SET_DETECTED_MASTER -> masters.setDetectedMaster(now, index, (SetDetectedMaster) command);
@@ -205,8 +207,7 @@ public final class StateMachine {
                     REJOIN,
                     DECLARE_STOPPED,
                     RELEASE_FAILOVERS,
-                    RECORD_LOSS,
-                    PAUSE -> failovers.decide(now, index, command, by);
+                    RECORD_LOSS, BEGIN_MAINTENANCE, MAINTAIN_DATA_CENTRE, PAUSE -> failovers.decide(now, index, command, by);
             case SUBMIT_MASTERS -> masters.submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> clusters.remove(now, index, (RemoveCluster) command);
             case PUT_ENTRY -> keys.putEntry(now, index, (PutEntry) command);

@@ -1,5 +1,6 @@
 package io.heliograph.format;
 
+import io.heliograph.command.failover.AddressRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {
 
-    private record Placement(Map<String, String> dataCentres, List<String> preferred, boolean isSameDcOnly) {}
+    private record Placement(Map<String, String> dataCentres, List<String> preferred, boolean isSameDcOnly, List<AddressRange> admitted, List<String> binlogClients) {}
 
     private static final RecordCodec<Placement> PLACEMENT =
             RecordCodec.exact(Placement.class, ModelProto.Placement.getDefaultInstance());
@@ -29,7 +30,7 @@ class RecordCodecTest {
             Map<String, String> map = new LinkedHashMap<>();
             keys.forEach(key -> map.put(key, "x"));
 
-            assertThat(canonical(PLACEMENT, new Placement(map, List.of("b", "a"), true)))
+            assertThat(canonical(PLACEMENT, new Placement(map, List.of("b", "a"), true, List.of(), List.of())))
                     .isEqualTo("0a060a0161120178" + "0a060a0162120178" + "120162" + "120161" + "1801");
         }
     }

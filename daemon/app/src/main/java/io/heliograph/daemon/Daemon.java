@@ -1,5 +1,9 @@
 package io.heliograph.daemon;
 
+import io.heliograph.daemon.admin.Pauses;
+import io.heliograph.daemon.admin.NameCheck;
+import io.heliograph.daemon.admin.ClusterSetup;
+import io.heliograph.daemon.admin.ReplicaDiscovery;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
@@ -258,6 +262,10 @@ public final class Daemon implements AutoCloseable {
         parts.add(PeriodicTask.start("store-recorder", StoreRecorder.PAUSE, recorder::recordChanges));
         parts.add(PeriodicTask.start("health", HealthCollector.PAUSE, health::refresh));
         startTasks(node, writes, parts);
+        ReplicaDiscovery discovery = new ReplicaDiscovery(
+                new ClusterSetup(node.id(), node::state, controller, preflights, writes, new NameCheck(node::state)),
+                () -> log.status().isLeader());
+        parts.add(PeriodicTask.start("replica-discovery", ReplicaDiscovery.PAUSE, discovery::round));
         Runnable keepHosts = () -> resolver.known().keep(hosts(stores, log));
         keepHosts.run();
         parts.add(PeriodicTask.start("known-hosts", NodeResolver.PAUSE, keepHosts));
@@ -363,6 +371,11 @@ public final class Daemon implements AutoCloseable {
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
         parts.add(new PeriodicTask("group-clock", GroupClock.FIRST_PAUSE, writes.groupClock()::synchronize))
                 .start();
+        parts.add(PeriodicTask.start("maintenance-expiry", Duration.ofSeconds(5), () -> {
+            if (log.status().isLeader()) {
+                Pauses.endExpired(writes, machine.state());
+            }
+        }));
         AddressRefresher names = new AddressRefresher(log, machine::state, writes);
         parts.add(PeriodicTask.start("address-refresher", AddressRefresher.PAUSE, names::round));
     }

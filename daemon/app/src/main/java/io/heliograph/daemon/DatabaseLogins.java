@@ -145,7 +145,7 @@ final class DatabaseLogins {
     /** The login for probes; null if there is none, or if no administrator has named the server. */
     @Nullable
     DatabaseLogin monitoring(Monitoring.Kind kind, HostPort server) {
-        return login(kind, server, alias -> monitoringUser(kind, alias));
+        return login(kind, server, false, alias -> monitoringUser(kind, alias));
     }
 
     /**
@@ -154,7 +154,7 @@ final class DatabaseLogins {
      */
     @Nullable
     DatabaseLogin admin(HostPort server) {
-        return login(Monitoring.Kind.MYSQL, server, this::adminUser);
+        return login(Monitoring.Kind.MYSQL, server, true, this::adminUser);
     }
 
     /**
@@ -198,18 +198,21 @@ final class DatabaseLogins {
     }
 
     private @Nullable DatabaseLogin login(
-            Monitoring.Kind kind, HostPort server, Function<String, UserLogin> userOfCluster) {
+            Monitoring.Kind kind, HostPort server, boolean isAdmin, Function<String, UserLogin> userOfCluster) {
         DatabaseLoginFiles files = settings.logins().get(kind);
-        String alias = named.clusterOf(kind, server).orElse(null);
+        String alias = named.clusterOf(kind, server, isAdmin).orElse(null);
         if (files == null || alias == null) {
+            return null;
+        }
+        DatabaseTls context = Objects.requireNonNull(tls.get(kind)).context();
+        if ((context == null || context.mode() != DatabaseTls.Mode.VERIFIED) && named.isInRange(alias, server)) {
             return null;
         }
         UserLogin login = userOfCluster.apply(alias);
         return new DatabaseLogin(
                 login.user(),
                 password(login),
-                Objects.requireNonNull(tls.get(kind)).context(),
-                files.trustServerKeys());
+context,                files.trustServerKeys());
     }
 
     /** The users for MySQL and MariaDB that {@code topology.clusters} overrides for this cluster. */

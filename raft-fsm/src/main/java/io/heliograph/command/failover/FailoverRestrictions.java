@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  *     acknowledged it
  * @param cooldownCause null without a cooldown
  * @param lastFailoverAt when the last automatic failover replaced the master, even an acknowledged one; 0 for never
+ * @param avoidedDataCentres those of its servers that are in maintenance, until the leader records the end; sorted
  */
 public record FailoverRestrictions(
-        List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt) {
+        List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt, List<String> avoidedDataCentres) {
 
     public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0, null, 0);
 
@@ -47,6 +48,16 @@ public record FailoverRestrictions(
         pauses = pauses.stream()
                 .sorted(Comparator.comparing(pause -> String.valueOf(pause.server())))
                 .toList();
+        avoidedDataCentres = avoidedDataCentres.stream().distinct().sorted().toList();
+    }
+
+    /** With no data centre in maintenance. */
+    public FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt) {
+        this(pauses, cooldownUntil, cooldownCause, lastFailoverAt, List.of());
+    }
+
+    public FailoverRestrictions avoiding(List<String> dataCentres) {
+        return new FailoverRestrictions(pauses, cooldownUntil, cooldownCause, lastFailoverAt, dataCentres);
     }
 
     /** Replaces the pause of the same server, and drops those that have expired by {@code now}. */
@@ -58,7 +69,7 @@ public record FailoverRestrictions(
                         .toList(),
                 cooldownUntil,
                 cooldownCause,
-                lastFailoverAt);
+                lastFailoverAt, avoidedDataCentres);
     }
 
     /** Drops the maintenance of the servers that are no longer monitored. */
@@ -69,7 +80,7 @@ public record FailoverRestrictions(
                         .toList(),
                 cooldownUntil,
                 cooldownCause,
-                lastFailoverAt);
+                lastFailoverAt, avoidedDataCentres);
     }
 
     public FailoverRestrictions withoutPauses() {
@@ -77,15 +88,15 @@ public record FailoverRestrictions(
     }
 
     public FailoverRestrictions withCooldown(long until, CooldownCause cause) {
-        return new FailoverRestrictions(pauses, until, cause, lastFailoverAt);
+        return new FailoverRestrictions(pauses, until, cause, lastFailoverAt, avoidedDataCentres);
     }
 
     public FailoverRestrictions withFailoverAt(long time) {
-        return new FailoverRestrictions(pauses, cooldownUntil, cooldownCause, time);
+        return new FailoverRestrictions(pauses, cooldownUntil, cooldownCause, time, avoidedDataCentres);
     }
 
     public FailoverRestrictions withoutCooldown() {
-        return new FailoverRestrictions(pauses, 0, null, lastFailoverAt);
+        return new FailoverRestrictions(pauses, 0, null, lastFailoverAt, avoidedDataCentres);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.admin;
 
+import java.util.ArrayList;
+import io.heliograph.command.failover.AddressRange;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -47,7 +49,9 @@ public record ClusterOptions(
         @Nullable List<HostPort> prefer,
         @Nullable Boolean sameDcOnly,
         @Nullable Boolean publishReplicas,
-        @Nullable String maxReplicaLag) {
+        @Nullable String maxReplicaLag,
+@Nullable List<String> admit,
+@Nullable List<String> binlogClients) {
 
     static final ClusterOptions NONE = ofServers(null, null);
 
@@ -67,10 +71,12 @@ public record ClusterOptions(
     private static final Duration MAX_REPLICA_LAG = Duration.ofDays(1);
     private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
+    private static final Pattern BINLOG_CLIENT = Pattern.compile("(?!%@%$)(%|[^\\p{Cntrl}%]{1,128})@(%|[A-Za-z0-9.:_-]{1,255})");
+
     /** Only the options that describe the servers. */
     static ClusterOptions ofServers(@Nullable String kind, @Nullable Map<HostPort, @Nullable String> dataCentres) {
         return new ClusterOptions(
-                kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null, null, null);
+                kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
     }
 
     /** Every option, also those that have their default. */
@@ -96,7 +102,9 @@ public record ClusterOptions(
                 settings.placement().isSameDcOnly(),
                 settings.publishesReplicas(),
                 Durations.shortText(
-                        settings.publishesReplicas() ? settings.maxReplicaLagMillis() : DEFAULT_REPLICA_LAG_MILLIS));
+                        settings.publishesReplicas() ? settings.maxReplicaLagMillis() : DEFAULT_REPLICA_LAG_MILLIS),
+settings.placement().admitted().stream().map(AddressRange::toString).toList(),
+settings.placement().binlogClients());
     }
 
     static ClusterOptions withoutDefaults(ClusterSettings settings) {
@@ -117,7 +125,9 @@ public record ClusterOptions(
                 unlessEqual(all.prefer(), defaults.prefer()),
                 unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()),
                 unlessEqual(all.publishReplicas(), defaults.publishReplicas()),
-                unlessEqual(all.maxReplicaLag(), defaults.maxReplicaLag()));
+                unlessEqual(all.maxReplicaLag(), defaults.maxReplicaLag()),
+unlessEqual(all.admit(), defaults.admit()),
+unlessEqual(all.binlogClients(), defaults.binlogClients()));
     }
 
     private static <T> @Nullable T unlessEqual(@Nullable T value, @Nullable T byDefault) {
@@ -275,6 +285,10 @@ public record ClusterOptions(
 
     private Placement placement(Placement current, List<HostPort> servers, FailoverPolicy policy) {
         Map<HostPort, String> merged = mergeDataCentres(current.dataCentres(), servers);
+        List<AddressRange> ranges = admit == null ? current.admitted() : parseRanges(admit);
+        for (AddressRange range : ranges) {
+            servers.stream().filter(range::contains).forEach(server -> merged.putIfAbsent(server, range.dataCentre()));
+        }
         boolean isSameDcOnly = requireNonNullElse(sameDcOnly, current.isSameDcOnly());
         List<String> undeclared = servers.stream()
                 .filter(server -> !merged.containsKey(server))
@@ -288,7 +302,48 @@ public record ClusterOptions(
                             + undeclared.get(0)
                             + "@DC to the servers (--server), where DC is that server's data centre");
         }
-        return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
+        return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly, ranges,
+                binlogClients == null ? current.binlogClients() : checkClients(binlogClients));
+    }
+
+    private static List<AddressRange> parseRanges(List<String> texts) {
+        List<AddressRange> ranges = new ArrayList<>();
+        for (String text : limited("admit", texts)) {
+            AddressRange range;
+            try {
+                range = AddressRange.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new InvalidField("admit", String.valueOf(e.getMessage()));
+            }
+            if (!isDataCentre(range.dataCentre())) {
+                throw new InvalidField("admit", "has no valid data centre in '" + text + "'");
+            } else if (ranges.stream().anyMatch(range::overlaps)) {
+                throw new InvalidField("admit", "has ranges that overlap, such as " + range);
+            }
+            ranges.add(range);
+        }
+        return ranges;
+    }
+
+    private static List<String> checkClients(List<String> given) {
+        for (String client : given) {
+            if (!BINLOG_CLIENT.matcher(client).matches()) {
+                throw new InvalidField("binlogClients", "should be USER@HOST, with % for either of them, not '" + client + "'");
+            }
+        }
+        return limited("binlogClients", given);
+    }
+
+    private static List<String> limited(String field, List<String> items) {
+        if (items.size() > Monitoring.MAX_SERVERS) {
+            throw new InvalidField(field, "has more than " + Monitoring.MAX_SERVERS + " items");
+        }
+        return items.stream().distinct().sorted().toList();
+    }
+
+    /** Whether this can be the name of a data centre. */
+    public static boolean isDataCentre(String name) {
+        return DATA_CENTRE.matcher(name).matches();
     }
 
     /** Merges as RFC 7396 does: null deletes a declaration. */

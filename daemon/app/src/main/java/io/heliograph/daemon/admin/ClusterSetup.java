@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * Registers, configures and removes clusters. Adding and configuring are idempotent, so that configuration management
  * can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
  *
- * <p>The node logs in to the servers of a patch, so the caller must have checked that an administrator has sent it.
+ * <p>The node logs in to the servers of a patch, so the caller must have checked that an administrator has sent it, or must use {@link #applyWithinRanges}.
  *
  * <p>Threads: any. The methods block until their writes have an outcome.
  */
@@ -85,10 +85,22 @@ public record ClusterSetup(
     /** Removes a cluster. The outcome warns of the settings that stay on its servers. */
     public WriteOutcome remove(String alias, boolean deletesKeys) {
         RegisteredCluster before = state.get().clusters().get(alias).orElse(null);
-        return warnOfLeftovers(
-                before,
-                null,
-                service.append(deletesKeys ? new Command.DeleteCluster(alias) : new Command.RemoveCluster(alias)));
+        return warnOfLeftovers(before, null, service.remove(alias, deletesKeys));
+    }
+
+    Admission admission() {
+        return new Admission(nodeId, state, controller, service);
+    }
+
+    /** As {@link #apply}, for a patch that {@link SettingsPatch#staysWithin} the ranges, from a caller who is no administrator. */
+    public WriteOutcome applyWithinRanges(RegisteredCluster cluster, SettingsPatch patch) {
+        Decision<?> checked = Decision.of(cluster);
+        for (HostPort server : patch.added()) {
+            if (!cluster.servers().contains(server)) {
+                checked = checked.flatMap(unused -> admission().check(cluster, server));
+            }
+        }
+        return checked.thenWrite(unused -> apply(cluster, patch));
     }
 
     /** Never registers the cluster, so it cannot undo a concurrent removal. */
@@ -214,6 +226,7 @@ public record ClusterSetup(
                 .flatMap(checked -> patch.applyTo(
                         cluster.settings().orElse(null), cluster.master().address()))
                 .flatMap(next -> checkHooks(cluster.policy(), next, patch.acceptUnboundedLoss()))
+                .flatMap(next -> admission().checkRanges(cluster.alias(), next))
                 .thenWrite(next -> configure(cluster, next, patch.force(), prober));
     }
 
@@ -233,6 +246,8 @@ public record ClusterSetup(
                         .withStrict(next.policy().isStrict())
                         .withAutoRebuild(next.policy().isAutoRebuild())
                         .equals(next.policy());
+        // the warning ends with the server that such a replica reads from
+        List<String> leftBehind = next.servers().containsAll(cluster.servers()) ? List.of() : controller.unmonitoredReplicas().warnings(cluster);
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, isForced)
                 : service.configure(cluster, next);
@@ -242,7 +257,7 @@ public record ClusterSetup(
                 : outcome;
         return outcome instanceof WriteOutcome.Committed done
                 ? done.with(hasSameServers ? List.of() : loginWarnings(cluster.alias(), next, prober.apply(next)))
-                        .with(dataCentreWarnings(cluster.alias(), current, next))
+                        .with(dataCentreWarnings(cluster.alias(), current, next)).with(leftBehind)
                 : outcome;
     }
 

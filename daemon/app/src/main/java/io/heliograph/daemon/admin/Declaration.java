@@ -1,5 +1,7 @@
 package io.heliograph.daemon.admin;
 
+import java.util.stream.Stream;
+import io.heliograph.command.failover.Placement;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -63,6 +65,24 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
         return new SettingsPatch(servers, null, options, true, false, false)
                 .applyTo(null, servers.get(0))
                 .map(Optional::of);
+    }
+
+    /**
+     * Returns the declared settings with the servers that the cluster has in the declared ranges, instead of those that are declared there. Discovery and automation change them.
+     *
+     * @param current null for an unmonitored cluster
+     * @throws IllegalArgumentException if too few or too many servers result
+     */
+    public static ClusterSettings withAdmitted(ClusterSettings declared, @Nullable ClusterSettings current) {
+        Placement wanted = declared.placement();
+        if (current == null || wanted.admitted().isEmpty()) {
+            return declared;
+        }
+        List<HostPort> servers = Stream.concat(
+                        declared.servers().stream().filter(server -> wanted.rangeOf(server).isEmpty()),
+                        current.servers().stream().filter(server -> wanted.rangeOf(server).isPresent()))
+                .toList();
+        return ClusterOptions.NONE.applyTo(declared, servers).orElseThrow(refusal -> new IllegalArgumentException(refusal.message()));
     }
 
     /**

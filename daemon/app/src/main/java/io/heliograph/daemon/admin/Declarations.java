@@ -51,10 +51,19 @@ public record Declarations(
      * @param master null for a cluster that waits for its first master
      * @param write commits the declaration
      */
-    public record Plan(@Nullable HostPort master, Supplier<WriteOutcome> write) {}
+    public record Plan(@Nullable HostPort master, boolean isOnlyPublished, Supplier<WriteOutcome> write) {
 
-    /** The checks that a request overrides; see {@link SettingsPatch}. */
-    public record Overrides(boolean isForced, boolean acceptsUnboundedLoss) {}
+        Plan(@Nullable HostPort master, Supplier<WriteOutcome> write) {
+            this(master, false, write);
+        }
+    }
+
+    /**
+     * What a request adds to the declaration; see {@link SettingsPatch}.
+     *
+     * @param initialMaster published if the cluster is new, and cannot be monitored; null for none
+     */
+    public record Overrides(boolean isForced, boolean acceptsUnboundedLoss, @Nullable HostPort initialMaster) {}
 
     /**
      * Checks a declaration, and finds the master of a new cluster. Changes nothing.
@@ -65,24 +74,31 @@ public record Declarations(
     public Decision<Plan> plan(
             String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
         return setup.names()
-                .check(alias, declared == null ? List.of() : declared.servers())
+                .check(alias, Stream.concat(Stream.ofNullable(overrides.initialMaster()), Stream.ofNullable(declared).flatMap(each -> each.servers().stream())).toList())
                 .flatMap(checked -> planChecked(alias, known, declared, overrides))
-                .map(plan -> new Plan(plan.master(), () -> setup.names().registering(alias, plan.write())));
+                .map(plan -> new Plan(plan.master(), plan.isOnlyPublished(), () -> setup.names().registering(alias, plan.write())));
     }
 
     private Decision<Plan> planChecked(
             String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
-        if (declared == null) {
-            return known == null
-                    ? Decision.of(new Plan(null, () -> service.append(new Command.DeclareCluster(alias))))
-                    : planChange(known, null, overrides);
+        HostPort initial = overrides.initialMaster();
+        if (declared == null && known == null) {
+            return Decision.of(initial == null ? new Plan(null, () -> service.append(new Command.DeclareCluster(alias))) : publishOnly(alias, initial, List.of()));
+        } else if (declared == null) {
+            return planChange(Objects.requireNonNull(known), null, overrides);
         }
-        return setup.checkHooks(
-                        known == null ? FailoverPolicy.NONE : known.policy(),
-                        declared,
-                        overrides.acceptsUnboundedLoss())
-                .flatMap(checked ->
-                        known == null ? planNew(alias, checked, overrides) : planChange(known, checked, overrides));
+        return setup.checkHooks(known == null ? FailoverPolicy.NONE : known.policy(), declared, overrides.acceptsUnboundedLoss())
+                .flatMap(checked -> setup.admission().checkRanges(alias, checked))
+                .flatMap(checked -> known == null || (initial != null && known.monitoring().isEmpty())
+                        ? planFirstMonitoring(alias, known, checked, overrides)
+                        : planChange(known, checked, overrides));
+    }
+
+    private Plan publishOnly(String alias, HostPort master, List<String> warnings) {
+        return new Plan(master, true, () -> {
+            WriteOutcome outcome = service.add(alias, master, false, null);
+            return outcome instanceof WriteOutcome.Committed done ? done.with(warnings) : outcome;
+        });
     }
 
     private Decision<Plan> planChange(
@@ -95,14 +111,31 @@ public record Declarations(
      * Registration changes nothing if another caller has published a master since the probes; the settings then apply
      * to that cluster.
      */
-    private Decision<Plan> planNew(String alias, ClusterSettings declared, Overrides overrides) {
-        return probeAll(alias, declared).flatMap(probes -> findMaster(alias, declared, probes)
-                .map(master -> new Plan(
-                        master,
-                        () -> setup.register(
-                                new ClusterSetup.NewCluster(alias, master, false, declared),
-                                cluster -> patch(cluster, declared, overrides),
-                                next -> probes.values()))));
+    private Decision<Plan> planFirstMonitoring(String alias, @Nullable RegisteredCluster known, ClusterSettings declared, Overrides overrides) {
+        Map<HostPort, ProbeResult> probes = probe(alias, declared);
+        List<String> failures = failures(alias, declared, probes);
+        HostPort initial = overrides.initialMaster();
+        if (failures.isEmpty()) {
+            return known != null
+                    ? planChange(known, declared, overrides)
+                    : findMaster(alias, declared, probes)
+                            .map(master -> new Plan(
+                                    master,
+                                    () -> setup.register(
+                                            new ClusterSetup.NewCluster(alias, master, false, declared),
+                                            cluster -> patch(cluster, declared, overrides),
+                                            next -> probes.values())));
+        } else if (initial == null) {
+            return noMaster(failures);
+        }
+        // the file may be older than a failover
+        Optional<String> contradiction = probes.entrySet().stream()
+                .filter(probe -> known == null && probe.getValue().isReachable() && probe.getValue().writable() != probe.getKey().equals(initial))
+                .map(probe -> "the initial master is " + initial + ", but " + probe.getKey() + (probe.getValue().writable() ? " is writable" : " is read-only"))
+                .findFirst();
+        return contradiction.isPresent()
+                ? noMaster(Stream.concat(contradiction.stream(), failures.stream()).toList())
+                : Decision.of(publishOnly(alias, known == null ? initial : known.master().address(), List.of("it is published, but not monitored: " + failures.get(0))));
     }
 
     /**
@@ -165,19 +198,21 @@ public record Declarations(
         return kind.name().toLowerCase(Locale.ROOT);
     }
 
-    /** Refuses unless all servers of the new cluster respond. */
-    private Decision<Map<HostPort, ProbeResult>> probeAll(String alias, ClusterSettings declared) {
+    /** Empty if this node has no login. */
+    private Map<HostPort, ProbeResult> probe(String alias, ClusterSettings declared) {
+        if (!controller.kinds().contains(declared.kind())) {
+            return Map.of();
+        }
+        try (NamedServers.Request unused = controller.named().name(alias, declared.kind(), declared.servers())) {
+            return preflights.find(declared.kind(), List.of(), declared.servers(), List.of()).join().servers();
+        }
+    }
+
+    /** Empty if all servers of the new cluster respond. */
+    private List<String> failures(String alias, ClusterSettings declared, Map<HostPort, ProbeResult> probes) {
         List<HostPort> servers = declared.servers();
         if (!controller.kinds().contains(declared.kind())) {
-            return noMaster(List.of("node " + nodeId + " has no login; set topology." + name(declared.kind())
-                    + " in its configuration"));
-        }
-        Map<HostPort, ProbeResult> probes;
-        try (NamedServers.Request unused = controller.named().name(alias, declared.kind(), servers)) {
-            probes = preflights
-                    .find(declared.kind(), List.of(), servers, List.of())
-                    .join()
-                    .servers();
+            return List.of("node " + nodeId + " has no login; set topology." + name(declared.kind()) + " in its configuration");
         }
         // a server that does not respond may be writable, too
         List<String> failures = servers.stream()
@@ -188,15 +223,10 @@ public record Declarations(
                                 + Objects.requireNonNull(probes.get(server)).note()
                         : server + " is a second address of a listed server")
                 .toList();
-        if (!failures.isEmpty()) {
-            boolean hasError = declared.kind() == Monitoring.Kind.MYSQL
-                    && probes.values().stream().anyMatch(probe -> probe.state() == ProbeResult.State.FAILED);
-            Stream<String> advice = hasError
-                    ? Stream.of("to see what the servers lack, run heliograph doctor -f FILE " + alias)
-                    : Stream.of();
-            return noMaster(Stream.concat(failures.stream(), advice).toList());
-        }
-        return Decision.of(probes);
+        boolean hasError = declared.kind() == Monitoring.Kind.MYSQL
+                && probes.values().stream().anyMatch(probe -> probe.state() == ProbeResult.State.FAILED);
+        Stream<String> advice = hasError ? Stream.of("to see what the servers lack, run heliograph doctor -f FILE " + alias) : Stream.of();
+        return Stream.concat(failures.stream(), advice).toList();
     }
 
     /**

@@ -1,5 +1,12 @@
 package io.heliograph.daemon.admin;
 
+import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.topology.SemiSyncReplicas;
+import io.heliograph.failover.topology.Replicas;
+import io.heliograph.failover.model.ClusterView;
+import io.heliograph.failover.model.ProbeResult;
+import java.util.Objects;
+import java.util.Map;
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.SemiSync;
@@ -60,6 +67,43 @@ public final class Pauses {
                         .map(reparent ->
                                 ConditionText.reparentContinues(TimelineText.operation(reparent), cluster.alias())))
                 .toList());
+    }
+
+    /**
+     * The command that begins a maintenance, unless commits could then get too few ACKs.
+     *
+     * @param probes recent ones; empty if this node has no login
+     */
+    public static Command guarded(Command.Pause maintenance, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
+        HostPort server = Objects.requireNonNull(maintenance.server());
+        ClusterView view = Replicas.view(cluster, probes);
+        ServerStatus master = view.get(cluster.master().address()).server();
+        List<HostPort> senders = probes.isEmpty() ? cluster.roles().semiSyncSet() : SemiSyncReplicas.acknowledging(cluster, view).toList();
+        int required = cluster.policy().isLossless()
+                ? cluster.policy().ackWait().requiredAcks()
+                : master.isSemiSyncMaster() ? master.requiredAcks() : 0;
+        // a member of the set that is not connected may still hold the only copy of a write
+        boolean isNeeded = senders.contains(server) || (cluster.roles().of(server).isInSemiSyncSet() && view.isReachable(server) && !view.isReachable(cluster.master().address()));
+        return isNeeded && required > 0
+                ? new Command.BeginMaintenance(maintenance, senders.stream().filter(other -> !other.equals(server)).toList(), required)
+                : maintenance;
+    }
+
+    /** What to tell an operator who has put the master into maintenance; otherwise empty. */
+    public static List<String> warnings(RegisteredCluster cluster, Command.Pause pause) {
+        HostPort master = cluster.master().address();
+        return master.equals(pause.server()) && pause.until() > pause.decidedAt()
+                ? List.of(master + " is the master, and gets no automatic failover during its maintenance; to avoid an outage, run heliograph switchover "
+                        + cluster.alias() + " --from " + master)
+                : List.of();
+    }
+
+    /** Records the end of each expired maintenance of a data centre, because the ranking of candidates has no clock. */
+    public static void endExpired(WriteService service, ReplicatedState state) {
+        long now = System.currentTimeMillis();
+        if (state.dataCentreMaintenance().values().stream().anyMatch(each -> each.until() <= now)) {
+            service.append(new Command.MaintainDataCentre("", 0, now, ""));
+        }
     }
 
     /** Whether the leader has yet to take this server, which is in maintenance, out of the semi-sync set. */

@@ -127,7 +127,7 @@ public final class PublishCheck {
     }
 
     private Optional<RegisteredCluster> monitored(String alias) {
-        return state.get().clusters().get(alias).filter(cluster -> cluster.monitoring()
+        return state.get().clusters().named(alias).filter(cluster -> cluster.monitoring()
                 .isPresent());
     }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.admin;
 
+import io.heliograph.command.failover.Placement;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -56,6 +57,20 @@ public record SettingsPatch(
         return Boolean.FALSE.equals(monitor);
     }
 
+    /** Whether it only adds and removes servers that lie in these ranges, in the data centres of those. */
+    public boolean staysWithin(Placement ranges) {
+        Map<HostPort, @Nullable String> declared = requireNonNullElse(options.dataCentres(), Map.<HostPort, @Nullable String>of());
+        return !stopsMonitoring()
+                && options.equals(ClusterOptions.ofServers(null, options.dataCentres()))
+                && Stream.concat(added().stream(), removed().stream()).allMatch(server -> ranges.rangeOf(server).isPresent())
+                && declared.entrySet().stream().allMatch(each -> added().contains(each.getKey())
+                        && ranges.rangeOf(each.getKey()).orElseThrow().dataCentre().equals(each.getValue()));
+    }
+
+    List<HostPort> removed() {
+        return requireNonNullElse(removeServers, List.of());
+    }
+
     public List<HostPort> added() {
         return requireNonNullElse(addServers, List.of());
     }
@@ -85,7 +100,7 @@ public record SettingsPatch(
     }
 
     private List<HostPort> servers(List<HostPort> current, HostPort master) {
-        List<HostPort> removed = requireNonNullElse(removeServers, List.of());
+        List<HostPort> removed = removed();
         if (removed.contains(master)) {
             throw new InvalidField("removeServers", "names the master, " + master + "; switch over first");
         }

@@ -68,8 +68,11 @@ final class ApplyCommand extends ClientCommand {
     @Option(
             names = "--prune",
             description = "Also remove the clusters that are not in the file, if your token may change them."
-                    + " Their keys stay in the stores.")
+                    + " Their keys stay in the stores, unless you add --delete-keys.")
     boolean prune;
+
+    @Option(names = "--delete-keys", description = "Also delete the cluster's keys from every store. This needs --prune.")
+    boolean deleteKeys;
 
     @Option(
             names = "--force",
@@ -82,16 +85,21 @@ final class ApplyCommand extends ClientCommand {
     private final Map<String, JsonNode> known = new TreeMap<>();
 
     private final Set<String> acceptingUnboundedLoss = new HashSet<>();
+    private final Map<String, String> initialMasters = new HashMap<>();
 
     /** {@link System#nanoTime} when the node last accepted or refused a request. */
     private volatile long lastAvailable;
 
     @Override
     public Integer call() throws ConfigurationException {
+        if (deleteKeys && !prune) {
+            throw CliException.usage("--delete-keys needs --prune");
+        }
         // enabling automatic failover restarts replicas
         ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT)).reusingConnections();
         ClustersFile wanted = ClustersFile.read(file, !prune);
         acceptingUnboundedLoss.addAll(wanted.acceptingUnboundedLoss);
+        initialMasters.putAll(wanted.initialMasters);
         JsonNode state = api.get(DECLARATIONS);
         lastAvailable = System.nanoTime();
         state.path("clusters")
@@ -107,7 +115,7 @@ final class ApplyCommand extends ClientCommand {
 
         List<ObjectNode> reports = new ArrayList<>(forEach(
                 wanted.clusters.keySet(),
-                (alias, report) -> declare(isDiffOnly ? null : api, alias, wanted.declaration(alias), taken, report)));
+                (alias, report) -> declare(isDiffOnly ? null : api, alias, wanted.withAdmitted(alias, current(alias)), taken, report)));
         Map<String, String> stranded =
                 owners(failed(reports).map(report -> report.path("alias").asText()), wanted::declaration);
         reports.addAll(forEach(pruned, (alias, report) -> remove(api, alias, stranded, report)));
@@ -190,8 +198,9 @@ final class ApplyCommand extends ClientCommand {
             Map<String, String> taken,
             ObjectNode report) {
         JsonNode current = current(alias);
-        report.put("waiting", declaration.isEmpty() && !report.hasNonNull("master"));
-        if (declaration.equals(current)) {
+        boolean getsMaster = initialMasters.containsKey(alias) && !report.hasNonNull("master");
+        report.put("waiting", declaration.isEmpty() && !report.hasNonNull("master") && !getsMaster);
+        if (declaration.equals(current) && !getsMaster) {
             return;
         }
         report.put("result", current.isMissingNode() ? "added" : "changed")
@@ -214,7 +223,9 @@ final class ApplyCommand extends ClientCommand {
         if (!dryRun && current.isEmpty() && declaration.has("autoFailover")) {
             // if the servers are not ready for automatic failover, the cluster is at least monitored
             List<String> automation = List.of("autoFailover", "autoRebuild");
-            put(api, alias, declaration.deepCopy().without(automation), report);
+            if (!put(api, alias, declaration.deepCopy().without(automation), report)) {
+                return;
+            }
             report.put("error", "is now monitored, but ");
             // unlike a second declaration, a patch cannot register a cluster that has been removed meanwhile
             String patch = withOverrides(alias, declaration.deepCopy().retain(automation));
@@ -225,11 +236,21 @@ final class ApplyCommand extends ClientCommand {
         }
     }
 
-    private void put(ApiClient api, String alias, ObjectNode declaration, ObjectNode report) {
-        String body = withOverrides(alias, declaration.deepCopy().put("dryRun", dryRun));
+    /** Returns false if the cluster is only published, because its servers cannot be monitored. */
+    private boolean put(ApiClient api, String alias, ObjectNode declaration, ObjectNode report) {
+        ObjectNode request = declaration.deepCopy().put("dryRun", dryRun);
+        if (initialMasters.containsKey(alias)) {
+            request.put("initialMaster", initialMasters.get(alias));
+        }
+        String body = withOverrides(alias, request);
         JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
         report.put("master", response.path("master").textValue());
         addChangesAndWarnings(response, report);
+        boolean isOnlyPublished = !declaration.isEmpty() && response.path("publishedOnly").asBoolean();
+        if (isOnlyPublished) {
+            report.put("result", known(alias).hasNonNull("master") ? "unchanged" : "added").remove("difference");
+        }
+        return !isOnlyPublished;
     }
 
     private String withOverrides(String alias, ObjectNode body) {
@@ -266,7 +287,7 @@ final class ApplyCommand extends ClientCommand {
                             + alias);
         }
         if (!dryRun) {
-            addChangesAndWarnings(send(api, "DELETE", ClusterCommand.path(alias), ""), report);
+            addChangesAndWarnings(send(api, "DELETE", ClusterCommand.path(alias) + (deleteKeys ? "?deleteKeys=true" : ""), ""), report);
         }
         report.put("result", "removed");
     }
@@ -326,7 +347,7 @@ final class ApplyCommand extends ClientCommand {
             String result = report.path("result").asText();
             String master = ClusterText.suffix("; master ", report.path("master"));
             String remark = report.path("waiting").asBoolean() ? "; waits for its first publish" : master;
-            String keys = report.hasNonNull("master") ? "; its keys stay in the stores" : "";
+            String keys = !report.hasNonNull("master") ? "" : deleteKeys ? ", with its keys" : "; its keys stay in the stores";
             switch (result) {
                 case "failed" -> printLine(alias + (dryRun ? ": would fail" : ": failed"));
                 case "unchanged" -> {}

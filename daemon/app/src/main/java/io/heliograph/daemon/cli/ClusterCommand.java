@@ -1,5 +1,7 @@
 package io.heliograph.daemon.cli;
 
+import org.jspecify.annotations.Nullable;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
@@ -14,7 +16,7 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph cluster}. */
 @Command(
         name = "cluster",
-        description = "Add, configure, list, show, export and remove database clusters.",
+        description = "Add, configure, list, show, export, rename and remove database clusters.",
         footer = {"heliograph cluster add orders db1:3306", "heliograph cluster list"},
         subcommands = {
             ClusterAddCommand.class,
@@ -22,6 +24,7 @@ import picocli.CommandLine.Parameters;
             ClusterCommand.ListAll.class,
             ClusterShowCommand.class,
             ClusterCommand.Export.class,
+            ClusterCommand.Rename.class,
             ClusterCommand.Remove.class
         })
 final class ClusterCommand {
@@ -39,23 +42,35 @@ final class ClusterCommand {
                         + " date. This fails if the node has no quorum.")
         boolean consistent;
 
+        @Option(names = "--data-centre", paramLabel = "DC", description = "List only the clusters whose master is declared to be in this data centre.")
+        @Nullable
+        String dataCentre;
+
         @Override
         public Integer call() {
             JsonNode clusters = api().get("/v1/clusters?waiting=true" + (consistent ? "&consistent=true" : ""));
+            if (dataCentre != null && clusters instanceof ArrayNode all) {
+                all.removeIf(cluster -> !dataCentreOf(cluster).equals(dataCentre));
+            }
             return print(clusters, () -> {
                 Table table = new Table(
-                        List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "READINESS", "STATE", "CONDITION"),
+                        List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "DC", "READINESS", "STATE", "CONDITION"),
                         "STATE");
                 clusters.forEach(cluster -> table.row(
                         cluster.path("alias").asText(),
                         cluster.path("master").asText(),
                         cluster.path("revision").asText(),
                         ClusterText.autoFailover(cluster.path("monitoring")),
+                        dataCentreOf(cluster),
                         readiness(cluster.path("readiness")),
                         cluster.path("severity").asText(cluster.hasNonNull("monitoring") ? "unknown" : "unmonitored"),
                         condition(cluster)));
                 print(table);
             });
+        }
+
+        private static String dataCentreOf(JsonNode cluster) {
+            return cluster.at("/monitoring/dataCentres").path(cluster.path("master").asText()).asText();
         }
 
         private static String readiness(JsonNode readiness) {
@@ -99,6 +114,29 @@ final class ClusterCommand {
         }
     }
 
+    /** {@code heliograph cluster rename}. */
+    @Command(
+            name = "rename",
+            description = {
+                "Give a cluster another alias.",
+                "The keys of the old alias follow the master, and the old alias reaches the cluster, until you run"
+                        + " heliograph cluster remove OLD --delete-keys."
+            },
+            footer = "heliograph cluster rename orders checkout")
+    static final class Rename extends WriteCommand {
+
+        @Parameters(index = "0", paramLabel = "OLD", description = ALIAS)
+        String alias = "";
+
+        @Parameters(index = "1", paramLabel = "NEW", description = "Its new name.")
+        String newAlias = "";
+
+        @Override
+        public Integer call() {
+            return write("POST", path(alias) + "/rename", new RequestBody().put("alias", newAlias).text());
+        }
+    }
+
     /** {@code heliograph cluster remove}. */
     @Command(
             name = "remove",
@@ -121,6 +159,10 @@ final class ClusterCommand {
 
         @Override
         void printWrite(JsonNode response) {
+            if (!response.path("changed").asBoolean()) {
+                printLine("unchanged: no cluster has the alias " + alias);
+                return;
+            }
             printLine(alias + (deleteKeys ? " removed" : " removed; its keys, if any, stay in the stores"));
             if (deleteKeys) {
                 super.printWrite(response);

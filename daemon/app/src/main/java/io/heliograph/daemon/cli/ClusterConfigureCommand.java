@@ -44,6 +44,20 @@ final class ClusterConfigureCommand extends WriteCommand {
     List<String> removeServers = List.of();
 
     @Option(
+            names = "--admit",
+            paramLabel = "RANGE:PORT@DC|none",
+            description = "Monitor each replica that appears in this range, such as 10.1.8.0/28:3306@dc1. The nodes"
+                    + " must verify certificates. The ranges that you name replace the current list.")
+    List<String> admit = List.of();
+
+    @Option(
+            names = "--binlog-client",
+            paramLabel = "USER@HOST|none",
+            description = "Do not report this reader of the binary log, such as a backup tool. One of the two parts"
+                    + " can be %%. The clients that you name replace the current list.")
+    List<String> binlogClients = List.of();
+
+    @Option(
             names = "--no-monitor",
             description =
                     "Stop monitoring the cluster, and discard all its other settings. Its master stays published.")
@@ -198,6 +212,8 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("failoverDelay", failoverDelay)
                 .put("stallTimeout", stallTimeout)
                 .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)
+                .replacement("admit", admit)
+                .replacement("binlogClients", binlogClients)
                 .replacement("noPromote", noPromote)
                 .replacement("prefer", prefer)
                 .put("sameDcOnly", sameDcOnly)

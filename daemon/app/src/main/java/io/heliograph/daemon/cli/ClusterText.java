@@ -64,6 +64,9 @@ final class ClusterText {
         if (monitoring.hasNonNull("acksFrom")) {
             lines.add("ACKs from: " + monitoring.path("acksFrom").asText());
         }
+        addList(lines, "admitted ranges: ", monitoring.path("admit"));
+        addList(lines, "binary log clients: ", monitoring.path("binlogClients"));
+        addList(lines, "keys of former aliases: ", cluster.path("formerKeys"));
         addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));
         addList(lines, "waiting to rejoin: ", monitoring.path("rejoining"));
         addList(lines, "preferred candidates: ", monitoring.path("prefer"));

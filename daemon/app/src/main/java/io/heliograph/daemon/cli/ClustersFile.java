@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.daemon.cli.terminal.CliException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -43,6 +44,7 @@ final class ClustersFile {
     private static final int MAX_MIB = 8;
 
     private static final String SERVERS = "servers";
+    static final String INITIAL_MASTER = "initial-master";
     private static final String SHARED = "shared-servers";
     private static final Pattern CAPITAL = Pattern.compile("[A-Z]");
 
@@ -57,6 +59,9 @@ final class ClustersFile {
 
     /** The aliases that have {@code accept-unbounded-loss: true}, which is no part of a declaration. */
     final Set<String> acceptingUnboundedLoss = new HashSet<>();
+
+    /** The values of {@code initial-master} by alias, which are no part of a declaration either. */
+    final Map<String, String> initialMasters = new HashMap<>();
 
     /** Alias by server, in lower case, because host names ignore it. */
     private final Map<String, String> owners = new HashMap<>();
@@ -92,6 +97,19 @@ final class ClustersFile {
         return Objects.requireNonNull(clusters.get(alias));
     }
 
+    /** The declaration with the servers that the cluster now has in its ranges; see {@link Declaration#withAdmitted}. */
+    ObjectNode withAdmitted(String alias, JsonNode current) {
+        if (!declaration(alias).has("admit") || current.isEmpty()) {
+            return declaration(alias);
+        }
+        try {
+            return (ObjectNode) Json.tree(Declaration.of(Declaration.withAdmitted(
+                    settings(declaration(alias)).orElseThrow(), settings((ObjectNode) current).orElse(null))));
+        } catch (IllegalArgumentException e) {
+            throw CliException.refused(String.valueOf(e.getMessage()));
+        }
+    }
+
     private void readCluster(Section blocks, String alias) {
         check(() -> Command.checkAlias(alias), message -> blocks.problem(alias, message));
         if (blocks.isValue(alias)) {
@@ -104,7 +122,13 @@ final class ClustersFile {
         List<String> addresses = RequestBody.addresses(servers);
         ObjectNode declaration =
                 new RequestBody().list(SERVERS, addresses).dataCentres(servers).json();
-        if (addresses.isEmpty() && !block.keys().isEmpty()) {
+        block.text(INITIAL_MASTER).flatMap(text -> address(block, INITIAL_MASTER, text, text)).ifPresent(master -> {
+            initialMasters.put(alias, master);
+            if (!addresses.isEmpty() && !addresses.contains(master)) {
+                block.problem(INITIAL_MASTER, "should be one of the servers");
+            }
+        });
+        if (addresses.isEmpty() && block.keys().stream().anyMatch(key -> !key.equals(INITIAL_MASTER))) {
             block.problem(
                     SERVERS, "should list the master and its replicas; an unmonitored cluster is {}, without settings");
         }
@@ -115,6 +139,8 @@ final class ClustersFile {
                 : standIn(addresses.stream()
                         .limit(Monitoring.MAX_SERVERS - STAND_INS.size())
                         .toList());
+        // first, because a range gives its servers their data centre
+        readLists(block, settings, List.of("admit", "binlogClients"));
         for (String field : List.of("kind", "acksFrom", "maxDataLoss", "failoverDelay", "stallTimeout", "cooldown")) {
             block.text(key(field))
                     .map(text -> text.equals(RequestBody.NONE)
@@ -144,13 +170,7 @@ final class ClustersFile {
                         settings,
                         ApiClient.object().put("maxReplicaLag", text),
                         message -> block.problem(key("maxReplicaLag"), message)));
-        for (String field : List.of("noPromote", "prefer")) {
-            for (String item : block.texts(key(field), "")) {
-                ObjectNode longer = settings.deepCopy().retain(field);
-                longer.withArrayProperty(field).add(item);
-                merge(settings, longer, message -> block.problem(key(field), item, message));
-            }
-        }
+        readLists(block, settings, List.of("noPromote", "prefer"));
         if (block.keys().contains("master") && block.isWritten("master")) {
             block.problem(
                     "master",
@@ -158,6 +178,16 @@ final class ClustersFile {
         }
         block.done();
         clusters.put(alias, hasServers ? canonical(settings) : ApiClient.object());
+    }
+
+    private static void readLists(Section block, ObjectNode settings, List<String> fields) {
+        for (String field : fields) {
+            for (String item : block.texts(key(field), "")) {
+                ObjectNode longer = settings.deepCopy().retain(field);
+                longer.withArrayProperty(field).add(item);
+                merge(settings, longer, message -> block.problem(key(field), item, message));
+            }
+        }
     }
 
     /** Returns the valid items of {@code servers}, as {@code HOST:PORT[@DC]}. */
@@ -220,10 +250,12 @@ final class ClustersFile {
      * @throws IllegalArgumentException with one line about the first invalid field
      */
     static ObjectNode canonical(ObjectNode declaration) {
+        return (ObjectNode) Json.tree(Declaration.of(settings(declaration).orElse(null)));
+    }
+
+    private static Optional<ClusterSettings> settings(ObjectNode declaration) {
         try {
-            Optional<ClusterSettings> settings = HttpProblem.require(
-                    Json.bind(declaration, Declaration.class).settings());
-            return (ObjectNode) Json.tree(Declaration.of(settings.orElse(null)));
+            return HttpProblem.require(Json.bind(declaration, Declaration.class).settings());
         } catch (HttpProblem e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }

@@ -1,5 +1,11 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.failover.db.Flavor;
+import java.util.Set;
+import java.util.Optional;
+import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
+import java.util.Comparator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -46,7 +52,9 @@ final class OrchestratorClusters {
     private final ApiClient api;
     private final JsonNode configuration;
     private final List<Pattern> neverPromoted;
-    private final List<String> notes = new ArrayList<>();
+
+    /** The clusters that each note is about. */
+    private final Map<String, Set<String>> notes = new LinkedHashMap<>();
 
     /**
      * @param configuration content of {@code orchestrator.conf.json}, for the failover settings that the API does not
@@ -81,16 +89,20 @@ final class OrchestratorClusters {
         Map<String, ObjectNode> clusters = new TreeMap<>();
         for (JsonNode info : list("/api/clusters-info")) {
             String name = info.path("ClusterName").asText();
-            String alias = info.path("ClusterAlias").asText();
-            if (alias.isEmpty() || alias.equals(name)) {
-                note(name, "skipped: it has no alias; set DetectClusterAliasQuery");
-                continue;
-            }
+            String given = info.path("ClusterAlias").asText();
+            String alias = given.isEmpty() ? name : given;
             try {
                 Command.checkAlias(alias);
-                clusters.put(
-                        alias,
-                        declaration(list("/api/cluster/alias/" + ApiClient.encoded(alias)), text -> note(alias, text)));
+                boolean hasAlias = !alias.equals(name);
+                JsonNode instances = list((hasAlias ? "/api/cluster/alias/" : "/api/cluster/") + ApiClient.encoded(alias));
+                ObjectNode declaration = declaration(instances, text -> note(alias, text));
+                masterOf(instances, name).ifPresentOrElse(
+                        master -> declaration.put("initialMaster", master.toString()),
+                        () -> note(alias, "orchestrator knows no master"));
+                clusters.put(alias, declaration);
+                if (!hasAlias) {
+                    note(alias, "has no alias; give it one with heliograph cluster rename");
+                }
                 if (info.path("HasAutomatedMasterRecovery").asBoolean()) {
                     note(alias, "add auto-failover: true after removing it from RecoverMasterClusterFilters");
                 }
@@ -101,7 +113,20 @@ final class OrchestratorClusters {
         noteGlobalState();
         noteIfSet(HOOKS, "not carried over; set up hooks and notifications for these before the first switchover: ");
         noteIfSet(RESTRICTIONS, "not carried over, so these no longer restrict a failover: ");
-        return new OrchestratorImport.Result(ClustersFile.yaml(ClustersFile.document(clusters)), notes, Map.of(), null);
+        return new OrchestratorImport.Result(ClustersFile.yaml(ClustersFile.document(clusters)), mergedNotes(), Map.of(), null);
+    }
+
+    /** Of two co-masters, the writable one. */
+    private static Optional<HostPort> masterOf(JsonNode instances, String clusterName) {
+        return instances.valueStream()
+                .filter(instance -> !isReplica(instance) || instance.path("IsCoMaster").asBoolean())
+                .min(Comparator.<JsonNode, Boolean>comparing(instance -> instance.path("ReadOnly").asBoolean())
+                        .thenComparing(instance -> !address(instance).toString().equals(clusterName)))
+                .map(OrchestratorClusters::address);
+    }
+
+    private static boolean isReplica(JsonNode instance) {
+        return !instance.at("/MasterKey/Hostname").asText().matches("|_");
     }
 
     private void noteIfSet(List<String> keys, String text) {
@@ -142,8 +167,7 @@ final class OrchestratorClusters {
                     + ", is not carried over; after apply, run heliograph maintenance " + server + " --for TIME");
         }
         if (!instance.path("IsLastCheckValid").asBoolean(true)) {
-            note.accept(
-                    "orchestrator cannot reach " + server + "; apply adds a cluster only if all its servers respond");
+            note.accept("has a server that orchestrator cannot reach; until all respond, apply only publishes the master");
         }
         if (instance.path("PromotionRule").asText().equals("must")) {
             note.accept("the rule must of " + server + " has become prefer, so another server can be promoted");
@@ -151,8 +175,7 @@ final class OrchestratorClusters {
         if (instance.path("IsCoMaster").asBoolean()) {
             note.accept(server + " is a co-master; switchover and failover do not support circular replication");
         }
-        boolean isReplica = !instance.at("/MasterKey/Hostname").asText().matches("|_");
-        if (isReplica
+        if (isReplica(instance)
                 && !instance.path("UsingOracleGTID").asBoolean(true)
                 && !instance.path("UsingMariaDBGTID").asBoolean(true)) {
             note.accept(server + " replicates without GTIDs, which switchover and failover need");
@@ -177,7 +200,10 @@ final class OrchestratorClusters {
     private ObjectNode declaration(JsonNode instances, Consumer<String> note) {
         instances.forEach(instance -> noteState(instance, note));
         if (instances.size() < 2) {
-            note.accept("has no replica, so it is unmonitored, and waits for heliograph publish");
+            note.accept("has no replica, so its master is only published");
+            return ApiClient.object();
+        } else if (instances.valueStream().map(instance -> instance.path("Version").asText()).anyMatch(version -> !version.isEmpty() && !Flavor.of(version).isSupported())) {
+            note.accept("has a version that Heliograph cannot monitor, so its master is only published");
             return ApiClient.object();
         }
         ObjectNode declaration = ClustersFile.canonical(new RequestBody()
@@ -228,8 +254,14 @@ final class OrchestratorClusters {
                 instance.at("/Key/Hostname").asText(), instance.at("/Key/Port").asInt());
     }
 
-    /** A note becomes a YAML comment, so it must be one line. */
     private void note(String cluster, String text) {
-        notes.add(SafeText.line(cluster + ": " + text));
+        notes.computeIfAbsent(text, unused -> new LinkedHashSet<>()).add(cluster);
+    }
+
+    /** A note becomes a YAML comment, so it must be one line. */
+    private List<String> mergedNotes() {
+        return notes.entrySet().stream()
+                .map(note -> SafeText.line(String.join(", ", note.getValue()) + ": " + note.getKey()))
+                .toList();
     }
 }

@@ -28,7 +28,7 @@ record OrchestratorCommands(Main options) {
 
     static final String KNOWN = "submit-masters-to-kv-stores, raft-leader, raft-leader-hostname, raft-health,"
             + " raft-elect-leader, clusters, clusters-alias, all-clusters-masters, which-cluster, which-cluster-alias,"
-            + " which-cluster-master, which-cluster-instances, forget-cluster, set-cluster-alias, which-api, api";
+            + " which-cluster-master, which-cluster-instances, which-cluster-osc-replicas, forget-cluster, set-cluster-alias, which-api, api";
 
     private static final String API = "/api/";
     private static final String SUBMIT = "submit-masters-to-kv-stores";
@@ -51,6 +51,7 @@ record OrchestratorCommands(Main options) {
             "clusters-info",
             "cluster-info",
             "cluster",
+            "cluster-osc-replicas",
             "masters",
             "master",
             "audit-recovery");
@@ -75,6 +76,7 @@ record OrchestratorCommands(Main options) {
             case "which-cluster", "which-cluster-alias" -> read("cluster-info/" + ApiClient.encoded(hint(command)));
             case "which-cluster-master" -> read("master/" + ApiClient.encoded(hint(command)));
             case "which-cluster-instances" -> read("cluster/" + ApiClient.encoded(hint(command)));
+            case "which-cluster-osc-replicas" -> read("cluster-osc-replicas/" + ApiClient.encoded(hint(command)));
             case "forget-cluster" -> forget(hint(command));
             case "set-cluster-alias" -> setAlias(
                     required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
@@ -103,7 +105,7 @@ record OrchestratorCommands(Main options) {
                     .map(cluster -> cluster.path("ClusterName").asText() + ","
                             + cluster.path("ClusterAlias").asText())
                     .toList();
-            case "all-clusters-masters", "which-cluster-instances" -> response.valueStream()
+            case "all-clusters-masters", "which-cluster-instances", "which-cluster-osc-replicas" -> response.valueStream()
                     .map(OrchestratorCommands::key)
                     .toList();
             case "which-cluster" -> List.of(response.path("ClusterName").asText());

@@ -41,7 +41,7 @@ abstract class PauseCommand extends WriteCommand {
     }
 
     @Override
-    final void printWrite(JsonNode response) {
+    void printWrite(JsonNode response) {
         if (response.has("cluster")) {
             super.printWrite(response);
         } else {
@@ -96,16 +96,19 @@ abstract class PauseCommand extends WriteCommand {
     @Command(
             name = "maintenance",
             description = {
-                "Begin or end planned downtime of a database server.",
+                "Begin or end planned downtime of a database server or a data centre.",
                 "During its maintenance, a server triggers no automatic failover and no alert, and is"
-                        + " not promoted automatically."
+                        + " not promoted automatically.",
+                "The maintenance of a data centre only ranks its candidates last, and keeps its stopped stores"
+                        + " from blocking a switchover."
             },
             footer = {
                 "heliograph maintenance db3:3306 --for 2h --reason patching",
-                "heliograph maintenance db3:3306 --end"
+                "heliograph maintenance db3:3306 --end",
+                "heliograph maintenance @dc1 --for 8h"
             })
     static final class Maintenance extends PauseCommand {
-        @Parameters(paramLabel = "SERVER", description = "A monitored server, as HOST:PORT.")
+        @Parameters(paramLabel = "SERVER|@DC", description = "A monitored server, as HOST:PORT, or a data centre.")
         String server = "";
 
         @Option(names = "--for", paramLabel = "TIME", description = DURATION)
@@ -117,6 +120,9 @@ abstract class PauseCommand extends WriteCommand {
                 description =
                         "End the maintenance now. If the server is a dead master, its failover can start at once.")
         boolean end;
+
+        @Option(names = "--force", description = "Override the checks whose error message offers --force. Writes can then stop, or have only one copy.")
+        boolean force;
 
         @Option(
                 names = "--cluster",
@@ -141,8 +147,12 @@ abstract class PauseCommand extends WriteCommand {
             if (end && reason != null) {
                 throw CliException.usage("--reason needs --for");
             }
-            String path = ClusterCommand.path(cluster == null ? clusterOf(server) : cluster) + "/maintenance/"
-                    + ApiClient.encoded(server);
+            if (isDataCentre() && (cluster != null || force)) {
+                throw CliException.usage("--cluster and --force need a server, not a data centre");
+            }
+            String path = isDataCentre()
+                    ? "/v1/maintenance/" + ApiClient.encoded(server.substring(1))
+                    : ClusterCommand.path(cluster == null ? clusterOf(server) : cluster) + "/maintenance/" + ApiClient.encoded(server);
             return end
                     ? write("DELETE", path, "")
                     : write(
@@ -150,8 +160,20 @@ abstract class PauseCommand extends WriteCommand {
                             path,
                             new RequestBody()
                                     .put("for", duration)
-                                    .put("reason", reason)
-                                    .text());
+                                    .put("reason", reason).flag("force", force).text());
+        }
+
+        private boolean isDataCentre() {
+            return server.startsWith("@");
+        }
+
+        @Override
+        void printWrite(JsonNode response) {
+            if (isDataCentre()) {
+                printLine(end ? summary(response) : server + " is in maintenance for " + duration);
+            } else {
+                super.printWrite(response);
+            }
         }
 
         @Override

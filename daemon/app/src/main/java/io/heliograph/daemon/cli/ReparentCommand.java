@@ -35,8 +35,8 @@ abstract class ReparentCommand extends WriteCommand {
 
     @Option(
             names = "--candidate",
-            paramLabel = "SERVER",
-            description = "The replica to promote. By default, Heliograph chooses one.")
+            paramLabel = "SERVER|@DC",
+            description = "The replica to promote, or its data centre. By default, Heliograph chooses one.")
     @Nullable
     String candidate;
 
@@ -78,7 +78,7 @@ abstract class ReparentCommand extends WriteCommand {
 
     final ApiClient.Response send(boolean isDryRun) {
         RequestBody body = new RequestBody()
-                .put("candidate", candidate)
+                .serverOrDataCentre("candidate", candidate)
                 .flag("dryRun", isDryRun)
                 .put("reason", reason);
         Progress progress = progress(operation() + " of " + alias);
@@ -135,6 +135,10 @@ abstract class ReparentCommand extends WriteCommand {
     }
 
     final void print(JsonNode response, boolean isDryRun) {
+        if (response.has("unchanged")) {
+            printLine("unchanged: " + response.path("unchanged").asText());
+            return;
+        }
         ClusterText.loss(response).ifPresent(this::printLine);
         if (response.path("blockers").isEmpty()) {
             printLine(operation() + " of " + alias + (isDryRun ? " is possible: " : " completed: ")
@@ -190,9 +194,18 @@ abstract class ReparentCommand extends WriteCommand {
             },
             footer = {
                 "heliograph switchover orders --dry-run",
-                "heliograph switchover orders --candidate db2:3306 --reason upgrade"
+                "heliograph switchover orders --candidate db2:3306 --reason upgrade",
+                "heliograph switchover orders --from @dc1"
             })
     static final class Switchover extends ReparentCommand {
+
+        @Option(
+                names = "--from",
+                paramLabel = "SERVER|@DC",
+                description = "Move the master off this server, or out of this data centre. If it is elsewhere,"
+                        + " nothing changes, so you can repeat the command.")
+        @Nullable
+        String from;
 
         @Option(
                 names = "--ignore",
@@ -211,7 +224,7 @@ abstract class ReparentCommand extends WriteCommand {
 
         @Override
         RequestBody addOverrides(RequestBody body) {
-            return body.list("ignore", ignore).list("allowUsers", allowedUsers);
+            return body.serverOrDataCentre("from", from).list("ignore", ignore).list("allowUsers", allowedUsers);
         }
     }
 

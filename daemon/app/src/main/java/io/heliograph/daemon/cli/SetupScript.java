@@ -31,6 +31,9 @@ final class SetupScript {
 
     private static final String SINGLE_HOST = "[A-Za-z0-9.:-]+";
 
+    /** A network of at most 65,536 addresses. */
+    private static final String ADMITTED_RANGE = "[0-9.]{7,15}/255\\.255\\.[0-9.]{3,7}";
+
     /**
      * The users that {@code init} configures, by role. Any other user or role needs the operator's consent: a node
      * could otherwise have the password of root set to one that it knows, or evade a {@code REQUIRE} clause with a new
@@ -148,7 +151,8 @@ final class SetupScript {
             boolean isDenied = each.path("denied").asBoolean();
             boolean isConfined = isForNode && !hosts.isEmpty();
             // an account that works keeps its host: another one, with only the missing privileges, could shadow it
-            if (!hosts.contains(host) && (!host.matches(SINGLE_HOST) || (isConfined && !isDenied))) {
+            boolean isNarrow = host.matches(SINGLE_HOST) || (!isForNode && host.matches(ADMITTED_RANGE));
+            if (!hosts.contains(host) && (!isNarrow || (isConfined && !isDenied))) {
                 unconfirmed.add(
                         "the host " + host + ": if the nodes' accounts should have it, name it with --account-host");
             }

@@ -1,5 +1,8 @@
 package io.heliograph.daemon.cli;
 
+import picocli.CommandLine.Parameters;
+import org.jspecify.annotations.Nullable;
+import java.util.Locale;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
@@ -16,7 +19,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "status",
         description = "Show all problems, the worst first, and the state of the nodes and stores.",
-        footer = {"heliograph status", "heliograph status --check --timeout 5s"})
+        footer = {"heliograph status", "heliograph status --check --timeout 5s", "heliograph status --check orders"})
 final class StatusCommand extends ClientCommand {
 
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
@@ -38,10 +41,16 @@ final class StatusCommand extends ClientCommand {
                     + " or the command itself fails.")
     boolean check;
 
+    @Parameters(arity = "0..1", paramLabel = "ALIAS", description = "With --check, judge only this cluster.")
+    @Nullable
+    String alias;
+
     @Override
     public Integer call() {
         if (check) {
-            return check();
+            return alias == null ? check() : checkCluster(alias);
+        } else if (alias != null) {
+            throw CliException.usage("an alias needs --check; for its details, run heliograph cluster show " + alias);
         }
         int result = watch ? ExitCodes.DONE : show();
         while (watch && !Thread.currentThread().isInterrupted()) {
@@ -65,16 +74,25 @@ final class StatusCommand extends ClientCommand {
     /** Follows the Nagios plugin API: one line of output, and exit codes 0 to 3. */
     private int check() {
         JsonNode status = read(api());
-        JsonNode headline = status.path("headline");
-        int problems = status.path("problems").size();
-        if (!printedAsJson(status)) {
-            console()
-                    .printCheck(
-                            ProblemText.severity(headline) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
-                                    + ": " + headline.path("text").asText()
-                                    + (problems == 0 ? "" : ProblemText.summary(status.at("/problems/0"))));
+        return judge(status, status.at("/headline/severity").asText(), status.at("/headline/text").asText());
+    }
+
+    private int checkCluster(String name) {
+        JsonNode cluster = api().get(ClusterCommand.path(name), each -> each.path("quorum").asBoolean());
+        if (!cluster.path("quorum").asBoolean()) {
+            return judge(cluster, "unknown", "the node has no quorum");
         }
-        int result = CHECK_RESULTS.indexOf(headline.path("severity").asText());
+        String title = cluster.at("/problems/0/title").asText(name + " has the master " + cluster.path("master").asText());
+        return judge(cluster, cluster.path("severity").asText("ok"), title);
+    }
+
+    private int judge(JsonNode subject, String severity, String text) {
+        int problems = subject.path("problems").size();
+        if (!printedAsJson(subject)) {
+            console().printCheck(severity.toUpperCase(Locale.ROOT) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
+                    + ": " + text + (problems == 0 ? "" : ProblemText.summary(subject.at("/problems/0"))));
+        }
+        int result = CHECK_RESULTS.indexOf(severity);
         return result < 0 ? ExitCodes.CHECK_UNKNOWN : result;
     }
 

@@ -333,6 +333,7 @@ public final class HealthCollector {
             lines.add(ReadinessText.paused(state.pause()) + "; see what its end would do with " + Commands.RESUME_ALL
                     + " --dry-run");
         }
+        new TreeMap<>(state.dataCentreMaintenance()).forEach((name, terms) -> lines.add("the data centre " + name + " is in maintenance " + ReadinessText.terms(terms)));
         for (RegisteredCluster cluster : state.clusters().monitored()) {
             cluster.restrictions().pauses().stream()
                     .filter(pause -> pause.until() > now)

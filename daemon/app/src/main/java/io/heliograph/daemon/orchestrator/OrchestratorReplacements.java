@@ -46,7 +46,7 @@ public final class OrchestratorReplacements {
             case "topology", "topology-tabulated", "topology-tags", "instance", "which-instance" -> SHOW;
             case "which-master", "which-replicas", "which-broken-replicas", "which-gtid-errant" -> SHOW;
             case "is-replicating", "is-replication-stopped", "locate-gtid-errant" -> SHOW;
-            case "cluster-osc-replicas", "which-cluster-osc-replicas", "which-cluster-osc-running-replicas" -> SHOW;
+            case "which-cluster-osc-running-replicas" -> "heliograph -c which-cluster-osc-replicas";
             case "stop-replica",
                     "stop-replica-nice",
                     "restart-replica",

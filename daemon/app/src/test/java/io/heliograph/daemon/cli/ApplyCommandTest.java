@@ -285,7 +285,7 @@ class ApplyCommandTest {
                 "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1", ""))));
 
         done("pause orders --for 1h");
-        done("maintenance db3:3306 --for 1h");
+        done("maintenance db3:3306 --for 1h --force");
         RegisteredCluster before = orders();
 
         Run run = apply("orders: {" + SERVERS + ", auto-failover: true, cooldown: 0s, strict: true}");

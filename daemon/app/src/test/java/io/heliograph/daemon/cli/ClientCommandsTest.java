@@ -98,6 +98,7 @@ class ClientCommandsTest {
 
     @Test
     void when_a_cluster_is_removed_then_the_output_says_that_the_keys_stay() {
+        server.respond(200, WRITTEN);
         Run.at(server, "cluster", "remove", "a").expectDone("a removed; its keys, if any, stay in the stores");
         assertThat(server.requests).containsExactly("DELETE /v1/clusters/a");
     }

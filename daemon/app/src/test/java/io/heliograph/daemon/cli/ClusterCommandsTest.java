@@ -133,8 +133,8 @@ class ClusterCommandsTest {
         server.respond(200, json("[{'alias':'c','master':'db3:1','revision':3}]"));
         run("cluster list")
                 .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS  STATE        CONDITION",
-                        "c      db3:1   3         off                       unmonitored");
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE        CONDITION",
+                        "c      db3:1   3         off                           unmonitored");
         server.respond(
                 200,
                 json(
@@ -145,9 +145,9 @@ class ClusterCommandsTest {
                                 .formatted(MONITORING)));
         run("cluster list")
                 .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS          STATE     CONDITION",
-                        "a      db1:1   1         cooldown       blocked: cooldown  critical  dead-master: no response; master is withdrawn, and its keys are empty",
-                        "b      db2:1   2         on             ready: db4:1       ok");
+                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS          STATE     CONDITION",
+                        "a      db1:1   1         cooldown           blocked: cooldown  critical  dead-master: no response; master is withdrawn, and its keys are empty",
+                        "b      db2:1   2         on                 ready: db4:1       ok");
     }
 
     @Test

@@ -14,7 +14,7 @@ class CompletionCommandTest {
     void when_bash_completes_then_it_suggests_commands_and_options() throws Exception {
         assertThat(completed("cl")).containsExactly("cluster");
         assertThat(completed("cluster", ""))
-                .containsExactlyInAnyOrder("add", "configure", "list", "show", "export", "remove");
+                .containsExactlyInAnyOrder("add", "configure", "list", "show", "export", "rename", "remove");
         assertThat(completed("publish", "--exp")).containsExactly("--expected");
         assertThat(completed("status", "--output", "")).containsExactly("text", "json");
         assertThat(Run.of("completion", "zsh").out())

@@ -47,6 +47,7 @@ class OrchestratorClustersTest {
                                         info("old:3306", "old:3306", false),
                                         info("db7:3306", "solo", false))
                                 .toString())
+                .respondAt("/api/cluster/old%3A3306", List.of(instance("old", "", "neutral", true), instance("old2", "", "neutral", true)).toString().replace("\"Region\"", "\"Version\":\"5.7.44-log\",\"Region\""))
                 .respondAt(
                         "/api/cluster/alias/orders",
                         List.of(
@@ -87,14 +88,14 @@ class OrchestratorClustersTest {
             assertThat(run.out())
                     .contains(
                             "doctor -f " + file,
-                            "orders: orchestrator cannot reach db3:3306",
+                            "orders: has a server that orchestrator cannot reach",
                             "orders: the data centre of backup4:3306 should be",
                             "orders: the rule prefer_not of db5:3306",
                             "orders: same-dc-only needs the data centre of every server",
                             "orders: add auto-failover: true after",
                             "before the first switchover: PreFailoverProcesses\n",
                             "no longer restrict a failover: PreventCrossRegionMasterFailover\n",
-                            "old:3306: skipped: it has no alias",
+                            "old:3306: has no alias", "old:3306: has a version that Heliograph cannot monitor",
                             "solo: has no replica");
             assertThat(server.authorizations).containsOnly("Basic dTpw");
         }
@@ -102,6 +103,8 @@ class OrchestratorClustersTest {
                 .endsWith(
                         """
                 clusters:
+                  old:3306:
+                    initial-master: old:3306
                   orders:
                     servers:
                       - backup4:3306
@@ -115,9 +118,11 @@ class OrchestratorClustersTest {
                       - db3:3306
                     prefer:
                       - db2:3306
-                  solo: {}
+                    initial-master: db1:3306
+                  solo:
+                    initial-master: db7:3306
                 """);
-        assertThat(ClustersFile.read(file, false).clusters).containsOnlyKeys("orders", "solo");
+        assertThat(ClustersFile.read(file, false).clusters).containsOnlyKeys("old:3306", "orders", "solo");
     }
 
     @Test
@@ -137,6 +142,17 @@ class OrchestratorClustersTest {
                             "solo: db7:1 is a co-master",
                             "solo: db7:1 replicates without GTIDs",
                             "all clusters: recoveries are disabled");
+        }
+    }
+
+    @Test
+    void when_several_clusters_have_the_same_note_then_it_is_printed_once() throws IOException {
+        try (FakeServer server = orchestrator()
+                .respondAt("/api/cluster/alias/orders", "[" + instance("db1", "dc1", "neutral", true) + "]")
+                .respondAt("/api/cluster/alias/solo", "[" + instance("db7", "dc1", "neutral", true) + "]")) {
+            assertThat(Run.of("import-config", "--orchestrator", server.url()).out())
+                    .contains("orders, solo: has no replica")
+                    .containsOnlyOnce("has no replica");
         }
     }
 
@@ -171,7 +187,7 @@ class OrchestratorClustersTest {
 
             await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
                             Run.of("import-config", "--orchestrator", url).out())
-                    .endsWith(exported));
+                    .endsWith(exported + "    initial-master: " + one.address() + "\n"));
         }
     }
 }

@@ -35,6 +35,7 @@ public enum Condition {
     MISSING_SCHEMAS(Impact.STALE_READS, "has a replica that lacks schemas"),
     PURGED_TRANSACTIONS(Impact.STALE_READS, "has a replica that needs purged transactions"),
     REBUILD_STALLED(Impact.STALE_READS, "has an unfinished rebuild"),
+    UNMONITORED_REPLICA(Impact.NONE_YET, "has a replica that is not monitored"),
 
     // any server, or the whole cluster
     PROBE_FAILED(Impact.UNKNOWN, "has a server that fails its probe"),

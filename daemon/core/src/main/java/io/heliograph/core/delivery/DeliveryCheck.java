@@ -76,8 +76,8 @@ public final class DeliveryCheck {
     }
 
     /**
-     * Queries all nodes, and returns one line for each node or store that would keep the old master. Blocks for up to
-     * three seconds.
+     * Queries all nodes, and returns one line for each node or store that would keep the old master, unless its data
+     * centre is in maintenance. Blocks for up to three seconds.
      */
     public List<String> problems() {
         Map<String, Optional<Report>> reports = new TreeMap<>();
@@ -97,18 +97,24 @@ public final class DeliveryCheck {
             Report report = response.filter(Report::isCurrent).orElse(null);
             if (report != null) {
                 known.after(new Command.RecordStores(node, report.stores)).of(node).stream()
-                        .filter(store -> !receiving.contains(store.target()))
+                        .filter(store -> !receiving.contains(store.target()) && !isInMaintenance(store.target().location(), known))
                         .forEach(store -> problems.add("the store " + store.path() + " "
                                 + (store.isMissing()
                                         ? "is missing from its node's configuration"
                                         : report.faults.get(store.name()))
                                 + ", and would keep the old master"));
-            } else if (!isCovered(node, known.of(node), receiving)) {
+            } else if (!isCovered(node, known.of(node), receiving) && !isInMaintenance(node, known)) {
                 problems.add("the node " + node + (response.isEmpty() ? " does not respond" : " lags behind the leader")
                         + ", so that its data centre would keep the old master");
             }
         });
         return problems;
+    }
+
+    /** @param location see {@link KnownStore.Target#location} */
+    private boolean isInMaintenance(String location, KnownStores known) {
+        String dataCentre = known.of(location).stream().map(KnownStore::dataCentre).findFirst().orElse(location);
+        return state.get().dataCentreMaintenance().containsKey(dataCentre);
     }
 
     /**

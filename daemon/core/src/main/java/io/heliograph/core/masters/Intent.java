@@ -48,7 +48,9 @@ public record Intent(List<String> subjects, String value) {
                     case DELETE_CLUSTER -> of("delete", "cluster", ((Command.DeleteCluster) command).alias());
                     case SET_ALIAS -> ofRename((Command.SetAlias) command);
                     case PAUSE -> ofPause((Command.Pause) command);
-                    case ACKNOWLEDGE -> of("", "cluster", ((Command.Acknowledge) command).alias(), "acknowledgement");
+                    case BEGIN_MAINTENANCE -> ofPause(((Command.BeginMaintenance) command).pause());
+case MAINTAIN_DATA_CENTRE -> ofDataCentre((Command.MaintainDataCentre) command);
+case ACKNOWLEDGE -> of("", "cluster", ((Command.Acknowledge) command).alias(), "acknowledgement");
                     case REJOIN -> ofServer(
                             command, ((Command.Rejoin) command).alias(), ((Command.Rejoin) command).server());
                     case DECLARE_STOPPED -> ofServer(
@@ -122,6 +124,10 @@ public record Intent(List<String> subjects, String value) {
     private static Intent ofPause(Command.Pause pause) {
         long millis = Math.max(0, pause.until() - pause.decidedAt());
         return of(millis, "cluster", pause.alias(), "pause", String.valueOf(pause.server()));
+    }
+
+    private static Intent ofDataCentre(Command.MaintainDataCentre command) {
+        return of(Math.max(0, command.until() - command.decidedAt()), "data centre", command.dataCentre());
     }
 
     private static Intent ofServer(Command command, String alias, Object server) {

@@ -219,7 +219,7 @@ public final class WriteService {
      */
     public String aliasOf(String given, HostPort next) {
         if (!isAddress(given)) {
-            return given;
+            return state.get().clusters().formerAliases().current(given).orElse(given);
         }
         return state.get()
                 .clusters()
@@ -238,7 +238,7 @@ public final class WriteService {
     }
 
     private boolean isAddress(String given) {
-        return given.contains(":") && state.get().clusters().get(given).isEmpty();
+        return given.contains(":") && state.get().clusters().named(given).isEmpty();
     }
 
     /** Returns the published address of the cluster's master if {@code address} is another name for it. */
@@ -431,19 +431,29 @@ public final class WriteService {
         return state.get().clusters().find(hint).map(RegisteredCluster::alias).orElse(hint);
     }
 
-    /** Gives a cluster another alias. The keys of the old alias stay in the stores. */
+    /** Gives a cluster another alias. See {@link SetAlias} for the keys of the old one. */
     public WriteOutcome rename(String alias, String to) {
         Optional<String> oldHead = state.get().clusters().get(alias).map(RegisteredCluster::head);
         WriteOutcome outcome = append(new SetAlias(alias, to, prefix, clock.millis()));
-        if (outcome instanceof WriteOutcome.Committed committed && committed.changed()) {
-            oldHead.ifPresent(head -> LOG.warn(
-                    "Alias changed to {}; the old key {} is no longer updated: switch its readers to the new key,"
-                            + " then run heliograph kv delete {}",
-                    to,
-                    head,
-                    head));
+        if (outcome instanceof WriteOutcome.Committed done && done.changed() && state.get().level() < FormatLevel.FORMER_ALIASES) {
+            oldHead.ifPresent(head -> LOG.warn("Alias changed to {}; at format level 1, the key {} no longer follows the master", to, head));
         }
         return outcome;
+    }
+
+    /**
+     * Removes a cluster. An alias that is not registered is no error, and can still have keys to delete.
+     */
+    public WriteOutcome remove(String alias, boolean deletesKeys) {
+        WriteOutcome outcome = append(deletesKeys ? new Command.DeleteCluster(alias) : new Command.RemoveCluster(alias));
+        if (!(outcome instanceof WriteOutcome.Refused refused) || refused.reason() != CommandResult.Reason.UNKNOWN_CLUSTER) {
+            return outcome;
+        }
+        String head = state.get().clusters().formerAliases().headOf(alias).orElse(prefix + "/" + alias);
+        // a plain entry has only one key
+        return deletesKeys && state.get().desired().get(head).filter(set -> set.keys().size() > 1).isPresent()
+                ? append(new Command.DeleteEntry(head))
+                : WriteOutcome.Committed.UNCHANGED;
     }
 
     /**
@@ -457,7 +467,7 @@ public final class WriteService {
 
     /** As {@link #submit(String)}, but a cluster cannot be named by its master. */
     public WriteOutcome submitAlias(String alias) {
-        return submit(alias, clusters -> clusters.get(alias));
+        return submit(alias, clusters -> clusters.named(alias));
     }
 
     private WriteOutcome submit(String name, Function<ClusterRegistry, Optional<RegisteredCluster>> find) {

@@ -40,6 +40,8 @@ public final class CommitStall {
     /** Between two checks of an idle server. */
     private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
+    private static final Duration WARM_UP_INTERVAL = Duration.ofSeconds(30);
+
     /** A cloud volume can hang for several seconds, and recover. */
     public static final Duration DISK_STALLED_AFTER = Duration.ofSeconds(30);
 
@@ -60,6 +62,8 @@ public final class CommitStall {
 
     private int emptyChecks;
     private String fsyncs = "";
+    private String warmRun = "";
+    private long warmAt;
     private @Nullable Stall stall;
 
     /**
@@ -87,6 +91,19 @@ public final class CommitStall {
                 && !status.hasFallenBack()
                 && (status.waitsWithoutReplicas() || !status.lacksSemiSyncClients());
         return List.of(status.runId(), acks != null && needsAcks ? acks : status.position());
+    }
+
+    /**
+     * Whether the caller is to open the tables of its checks now, which keeps them in the server's cache. MySQL hangs
+     * if it must open a table while its disk stalls.
+     */
+    public boolean isWarmUpDue(ServerStatus status, long now) {
+        if (status.runId().equals(warmRun) && now - warmAt < WARM_UP_INTERVAL.toNanos()) {
+            return false;
+        }
+        warmRun = status.runId();
+        warmAt = now;
+        return true;
     }
 
     private boolean isIdle() {

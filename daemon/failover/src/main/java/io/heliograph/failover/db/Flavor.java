@@ -60,6 +60,11 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
         return numbers.length == 0 ? "" : numbers[0] + "." + numbers[1];
     }
 
+    /** Whether its series can be monitored. */
+    public boolean isSupported() {
+        return !isOlder(fullVersion, this instanceof MariaDbFlavor ? "10.5" : "8.0");
+    }
+
     /** As {@link #isOlder}. */
     public boolean isOlderThan(Flavor other) {
         return !fullVersion.equals(other.fullVersion) && isOlder(fullVersion, other.fullVersion);

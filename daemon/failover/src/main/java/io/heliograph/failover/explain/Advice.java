@@ -481,4 +481,9 @@ public final class Advice {
             default -> Remedy.NONE;
         };
     }
+
+    public static Remedy monitorReplica(String alias) {
+        return Remedy.of("Add it with heliograph cluster configure " + alias + " --server HOST:PORT. If it is a backup tool or a"
+                + " change-data-capture client, declare it with --binlog-client USER@HOST instead.");
+    }
 }

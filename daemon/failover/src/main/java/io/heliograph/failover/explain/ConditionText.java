@@ -162,4 +162,8 @@ public final class ConditionText {
         return "the node " + node + " cannot reach " + named
                 + (servers.size() > MAX_NAMED ? " and " + (servers.size() - MAX_NAMED) + " more" : "");
     }
+
+    public static String unmonitoredReplica(String client, HostPort source) {
+        return client + " replicates from " + source + ", but is not monitored, so no change of master repoints it";
+    }
 }

@@ -205,7 +205,7 @@ public final class TimelineText {
     }
 
     public static String allReplicate(HostPort master) {
-        return "all servers replicate from " + master;
+        return "the monitored servers replicate from " + master;
     }
 
     public static String repointedAfterPurged(HostPort master) {

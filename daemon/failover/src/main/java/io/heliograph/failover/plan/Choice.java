@@ -54,7 +54,8 @@ public final class Choice {
         best = passOverIfPossible(best, server -> at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS);
         best = passOverIfPossible(
                 best, server -> situation.isMasterStillWriting() && !at(server).receiving());
-        this.candidates = passOverIfPossible(best, ranking::isTooNew);
+        best = passOverIfPossible(best, ranking::isTooNew);
+this.candidates = passOverIfPossible(best, situation.cluster()::isAvoided);
         this.donors = Stream.concat(
                         replicas.donors().stream(),
                         replicas.eligible().stream().filter(server -> !candidates.contains(server)))

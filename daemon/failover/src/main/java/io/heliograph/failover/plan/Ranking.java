@@ -28,6 +28,7 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
     @Override
     public int compare(HostPort one, HostPort other) {
         return Comparator.comparing(this::isTooNew)
+                .thenComparing(cluster::isAvoided)
                 .thenComparing(this::lacksTls)
                 .thenComparing(server -> status(server).lagSeconds() > OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS)
                 .thenComparing(this::preference)

@@ -1,5 +1,6 @@
 package io.heliograph.failover.preflight;
 
+import io.heliograph.command.failover.AddressRange;
 import static io.heliograph.failover.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.failover.db.Outcome;
@@ -64,6 +65,7 @@ final class DoctorReplication {
                         server, account, server.equals(exam.master) && !isSkipped ? test : null, isInUse);
             }
         });
+        exam.cluster.monitoring().orElseThrow().placement().admitted().forEach(range -> checkRange(range, exam.account(node, User.REPLICATION, login.user(), range.accountHost(), false, REPLICATION)));
         // a denial is listed unless a missing account explains it
         boolean isDenied = test.result()
                 .filter(result -> result.result() == ReplicationTest.Result.ACCESS_DENIED
@@ -115,6 +117,17 @@ final class DoctorReplication {
             exam.add(server, Need.SWITCHOVER, State.OK, subject + " has an account");
         }
         if (!exists.orElse(isInUse)) {
+            exam.needs(exam.master).accounts.add(account);
+        }
+    }
+
+    /** A server that is admitted later must be able to replicate from any master, too. */
+    private void checkRange(AddressRange range, Account account) {
+        boolean isCovered = range.bounds().stream()
+                .allMatch(bound -> exam.queryMaster(connections, admin -> () -> admin.replicationAccounts().exists(account.user(), bound, bound.host()))
+                        .orElse(true));
+        if (!isCovered) {
+            exam.add(null, Need.SWITCHOVER, State.MISSING, account.user() + " has no account that covers " + range);
             exam.needs(exam.master).accounts.add(account);
         }
     }

@@ -143,20 +143,21 @@ public final class ReparentPlanner {
      * seconds while the previous reparent is still repointing servers.
      */
     public Plan plan(RegisteredCluster cluster, Request request) {
-        return plan(cluster, request, Set.of());
+        return plan(cluster, request, Set.of(), List.of());
     }
 
     /**
      * @param allowedUsers database users that can write despite {@code read_only}, but, on the operator's word, do not
+     * @param among the replicas to choose from if the request names no candidate; empty for all
      */
-    public Plan plan(RegisteredCluster cluster, Request request, Set<String> allowedUsers) {
+    public Plan plan(RegisteredCluster cluster, Request request, Set<String> allowedUsers, List<HostPort> among) {
         RegisteredCluster now = cluster;
-        Plan plan = check(now, request, allowedUsers);
+        Plan plan = check(now, request, allowedUsers, among);
         long end = System.nanoTime() + GRACE_PERIOD.toNanos();
         while (!plan.blockers().isEmpty() && now.isReparenting() && !now.isDemoting() && System.nanoTime() < end) {
             pause(GRACE_PERIOD.dividedBy(10));
             now = state.get().clusters().get(cluster.alias()).orElse(cluster);
-            plan = check(now, request, allowedUsers);
+            plan = check(now, request, allowedUsers, among);
         }
         return plan;
     }
@@ -170,7 +171,7 @@ public final class ReparentPlanner {
         }
     }
 
-    private Plan check(RegisteredCluster cluster, Request request, Set<String> allowedUsers) {
+    private Plan check(RegisteredCluster cluster, Request request, Set<String> allowedUsers, List<HostPort> among) {
         Monitoring monitoring = cluster.monitoringOrNull();
         if (monitoring == null) {
             return blocked(
@@ -193,7 +194,11 @@ public final class ReparentPlanner {
                     "this node has no MySQL login; set topology.mysql in its configuration");
         }
         try (PreflightServers servers = connect(cluster, !request.isFailover())) {
-            return check(cluster, request, allowedUsers, servers);
+            // if none can be promoted, the blockers of the first one say why
+            Request named = among.isEmpty() || request.candidate() != null
+                    ? request
+                    : request.withCandidate(preflight(cluster, request, servers).bestAmong(among).orElse(among.get(0)));
+            return check(cluster, named, allowedUsers, servers);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
         }
@@ -357,13 +362,7 @@ public final class ReparentPlanner {
             throws ServerError, IOException {
         HostPort from = cluster.master().address();
         HostPort named = request.candidate();
-        Preflight preflight = new Preflight(
-                cluster,
-                named == null ? request : request.withCandidate(resolve(cluster, named)),
-                servers.outcomes(),
-                statuses -> controller.names(cluster, statuses),
-                controller.report(cluster.alias()).get(from),
-                System.currentTimeMillis());
+        Preflight preflight = preflight(cluster, named == null ? request : request.withCandidate(resolve(cluster, named)), servers);
         HostPort to = preflight.candidate();
         for (HostPort server : servers.statuses().keySet()) {
             MissingPrivileges missing =
@@ -411,6 +410,7 @@ public final class ReparentPlanner {
                 .map(server -> PreflightText.cannotBeRepointed(
                         server, servers.outcome(server).message()))
                 .forEach(warnings::add);
+        warnings.addAll(controller.unmonitoredReplicas().warnings(cluster));
         return new Plan(
                 preflight.reparent(),
                 to,
@@ -421,6 +421,16 @@ public final class ReparentPlanner {
                         ? preflight.failoverPlan().map(FailoverPlan::outcome).orElse(null)
                         : null,
                 warnings);
+    }
+
+    private Preflight preflight(RegisteredCluster cluster, Request request, PreflightServers servers) {
+        return new Preflight(
+                cluster,
+                request,
+                servers.outcomes(),
+                statuses -> controller.names(cluster, statuses),
+                controller.report(cluster.alias()).get(cluster.master().address()),
+                System.currentTimeMillis());
     }
 
     /** Maps a host name to the monitored server with the same address. Waits for the DNS lookup, if one is needed. */

@@ -147,10 +147,7 @@ final class ServerRemoval {
                         union(policy.noPromote(), next.policy().noPromote()),
                         policy.timing(),
                         policy.isAutoRebuild()),
-                new Placement(
-                        dataCentres,
-                        current.placement().preferred(),
-                        current.placement().isSameDcOnly()),
+                current.placement().withDataCentres(dataCentres),
                 current.maxReplicaLagMillis());
     }
 

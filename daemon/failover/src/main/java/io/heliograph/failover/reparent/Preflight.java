@@ -186,9 +186,13 @@ public final class Preflight {
     }
 
     private @Nullable HostPort bestCandidate() {
-        return candidates.withFewestDrawbacks(candidates.eligible()).stream()
-                .min(new Ranking(cluster, view).mostCompleteFirst())
-                .orElse(null);
+        return bestAmong(monitored).orElse(null);
+    }
+
+    /** The best of these servers that can be promoted. */
+    public Optional<HostPort> bestAmong(List<HostPort> servers) {
+        return candidates.withFewestDrawbacks(candidates.eligible().stream().filter(servers::contains).toList()).stream()
+                .min(new Ranking(cluster, view).mostCompleteFirst());
     }
 
     /**

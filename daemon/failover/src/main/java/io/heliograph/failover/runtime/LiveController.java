@@ -1,5 +1,6 @@
 package io.heliograph.failover.runtime;
 
+import java.util.stream.Stream;
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.command.failover.Monitoring;
@@ -99,6 +100,7 @@ public final class LiveController implements AutoCloseable {
     private final Supplier<List<String>> undeliverable;
     private final LiveEnvironment environment;
     private final EventLoop loop;
+    private final UnmonitoredReplicas unmonitoredReplicas;
     private volatile List<String> lastUndeliverable = List.of();
 
     /**
@@ -120,6 +122,7 @@ public final class LiveController implements AutoCloseable {
         this.named = named;
         this.environment = new LiveEnvironment(log, machine::state, writes, settings, undelivered);
         this.loop = environment.loop();
+        this.unmonitoredReplicas = new UnmonitoredReplicas(settings.probes(), this::report);
     }
 
     /** Whether this node's configuration has the same database logins for both aliases. */
@@ -141,16 +144,16 @@ public final class LiveController implements AutoCloseable {
                 .get(alias)
                 .flatMap(RegisteredCluster::monitoring)
                 .map(monitoring -> environment.statuses().getOrDefault(alias, ClusterStatus.INITIAL))
-                .map(this::withDeliveryWarnings);
+                .map(status -> withWarnings(alias, status));
     }
 
     /** The status of each monitored cluster that has been evaluated, by alias. */
     public Map<String, ClusterStatus> statuses() {
-        if (lastUndeliverable.isEmpty()) {
+        if (lastUndeliverable.isEmpty() && unmonitoredReplicas.conditions().isEmpty()) {
             return Collections.unmodifiableMap(environment.statuses());
         }
         Map<String, ClusterStatus> warned = new HashMap<>(environment.statuses());
-        warned.replaceAll((alias, status) -> withDeliveryWarnings(status));
+        warned.replaceAll(this::withWarnings);
         return warned;
     }
 
@@ -203,12 +206,20 @@ public final class LiveController implements AutoCloseable {
         return readiness instanceof Readiness.Ready ready ? ready.withWarnings(lastUndeliverable) : readiness;
     }
 
-    private ClusterStatus withDeliveryWarnings(ClusterStatus status) {
+    private ClusterStatus withWarnings(String alias, ClusterStatus status) {
         Readiness readiness = status.readiness();
-        return readiness == null || lastUndeliverable.isEmpty()
+        ActiveCondition unmonitored = unmonitoredReplicas.conditions().get(alias);
+        return unmonitored == null && (readiness == null || lastUndeliverable.isEmpty())
                 ? status
                 : new ClusterStatus(
-                        status.conditions(), status.proposal(), withDeliveryWarnings(readiness), status.verdict());
+                        Stream.concat(status.conditions().stream(), Stream.ofNullable(unmonitored)).toList(),
+                        status.proposal(),
+                        readiness == null ? null : withDeliveryWarnings(readiness),
+                        status.verdict());
+    }
+
+    public UnmonitoredReplicas unmonitoredReplicas() {
+        return unmonitoredReplicas;
     }
 
     /** See {@link Query.Assess}. */

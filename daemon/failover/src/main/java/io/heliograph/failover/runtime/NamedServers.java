@@ -1,5 +1,6 @@
 package io.heliograph.failover.runtime;
 
+import java.util.List;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The allowlist of database servers: this node logs in only to servers that an administrator has named. A malicious
+ * The allowlist of database servers: this node logs in only to servers that an administrator has named, one by one or by an admitted range. A malicious
  * server could relay a login to a real one and gain its privileges there. Addresses from other callers, database
  * servers and hooks are only compared with the list.
  *
@@ -26,7 +27,10 @@ public final class NamedServers {
         private final Monitoring.Kind kind;
         private final Set<HostPort> servers;
 
-        private Request(String alias, Monitoring.Kind kind, Collection<HostPort> servers) {
+        private final boolean allowsAdmin;
+
+        private Request(String alias, Monitoring.Kind kind, Collection<HostPort> servers, boolean allowsAdmin) {
+            this.allowsAdmin = allowsAdmin;
             this.alias = alias;
             this.kind = kind;
             this.servers = Set.copyOf(servers);
@@ -45,17 +49,35 @@ public final class NamedServers {
         this.state = state;
     }
 
-    /** Allows these servers temporarily. Call it only for a request with the role {@code admin}. */
+    /** Allows these servers temporarily. Call it only if an administrator has named them, or they have been admitted. */
     public Request name(String alias, Monitoring.Kind kind, Collection<HostPort> servers) {
-        Request request = new Request(alias, kind, servers);
+        return open(new Request(alias, kind, servers, true));
+    }
+
+    /** Allows the monitoring login to a server temporarily, if it lies in an admitted range of the cluster. */
+    public Request examine(String alias, Monitoring.Kind kind, HostPort server) {
+        return open(new Request(alias, kind, isInRange(alias, server) ? List.of(server) : List.of(), false));
+    }
+
+    private Request open(Request request) {
         requests.add(request);
         return request;
     }
 
+    /** Whether a server lies in an admitted range of the cluster. Only its certificate then proves what it is. */
+    public boolean isInRange(String alias, HostPort server) {
+        return state.get().clusters().get(alias).flatMap(RegisteredCluster::monitoring).flatMap(each -> each.placement().rangeOf(server)).isPresent();
+    }
+
     /** The alias of the cluster that the server is allowed for; empty if this node must not log in to it. */
     public Optional<String> clusterOf(Monitoring.Kind kind, HostPort server) {
+        return clusterOf(kind, server, false);
+    }
+
+    /** @param isAdmin whether the login is that of the admin user */
+    public Optional<String> clusterOf(Monitoring.Kind kind, HostPort server, boolean isAdmin) {
         Stream<String> requested = requests.stream()
-                .filter(request -> request.kind == kind && request.servers.contains(server))
+                .filter(request -> request.kind == kind && request.servers.contains(server) && (request.allowsAdmin || !isAdmin))
                 .map(request -> request.alias);
         Stream<String> monitored = state.get()
                 .clusters()

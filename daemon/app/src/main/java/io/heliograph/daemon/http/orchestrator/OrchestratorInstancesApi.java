@@ -77,6 +77,8 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                                         instances(cluster, (server, instance) -> isDowntimed(instance)))))
                 .add("GET", "/api/instance/{host}/{port}", this::instance)
                 .add("GET", "/api/instance-replicas/{host}/{port}", this::replicas)
+                .add("GET", "/api/cluster-osc-replicas/{hint}", request -> one(request, this::throttleReplicas))
+                .add("GET", "/api/cluster-osc-slaves/{hint}", request -> one(request, this::throttleReplicas))
                 .add("GET", "/api/replication-analysis", request -> analysis(""))
                 .add("GET", "/api/replication-analysis/{hint}", request -> analysis(request.path("hint")))
                 .add("GET", "/api/topology/{hint}", request -> one(request, this::draw));
@@ -138,6 +140,16 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                 .map(cluster ->
                         ApiResponse.ok(instances(cluster, (server, instance) -> name.equals(sourceOf(instance)))))
                 .orElseGet(() -> OrchestratorResponses.error("Cannot read instance: " + name));
+    }
+
+    /** The replicas whose lag an online schema change should watch. One that is stopped or delayed would halt it. */
+    private ApiResponse throttleReplicas(RegisteredCluster cluster) {
+        Map<HostPort, ProbeResult> probes = cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
+        return ApiResponse.ok(instances(cluster, (server, instance) -> !server.equals(cluster.master().address())
+                && instance.path("ReplicationIOThreadRuning").asBoolean()
+                && instance.path("ReplicationSQLThreadRuning").asBoolean()
+                && !isDowntimed(instance)
+                && !probes.getOrDefault(server, ProbeResult.NOT_PROBED).server().isDelayed()));
     }
 
     private static String sourceOf(ObjectNode instance) {

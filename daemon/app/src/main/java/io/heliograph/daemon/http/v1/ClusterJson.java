@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.command.failover.AddressRange;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -41,6 +42,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
     @ResponseSchema("Cluster")
     record Cluster(
             String alias,
+            @JsonInclude(Include.NON_EMPTY) List<String> formerKeys,
             HostPort name,
             HostPort master,
             @Nullable LossSummary loss,
@@ -92,6 +94,8 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
             boolean sameDcOnly,
             boolean publishReplicas,
             @Nullable String maxReplicaLag,
+            @JsonInclude(Include.NON_EMPTY) List<String> admit,
+            @JsonInclude(Include.NON_EMPTY) List<String> binlogClients,
             @JsonProperty("protected") @Nullable Boolean isProtected,
             List<HostPort> semiSyncSet,
             List<HostPort> rejoining,
@@ -119,6 +123,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                         assessesAgain ? assess(cluster) : ReadinessJson.of(cluster, status.readiness()));
         return new Cluster(
                 cluster.alias(),
+                node.state().clusters().formerAliases().headsOf(cluster.alias()),
                 cluster.name(),
                 cluster.master().address(),
                 LossSummary.ofLast(node.state().history().of(cluster.alias())),
@@ -180,6 +185,8 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 settings.placement().isSameDcOnly(),
                 settings.publishesReplicas(),
                 settings.publishesReplicas() ? Durations.shortText(settings.maxReplicaLagMillis()) : null,
+                settings.placement().admitted().stream().map(AddressRange::toString).toList(),
+                settings.placement().binlogClients(),
                 policy.isLossless() ? cluster.roles().isProtected() : null,
                 cluster.roles().semiSyncSet(),
                 cluster.roles().all(ServerState::mustRejoin),

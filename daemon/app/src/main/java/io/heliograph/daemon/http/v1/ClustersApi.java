@@ -1,5 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.command.FormatLevel;
+import java.util.List;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Monitoring;
@@ -116,7 +119,12 @@ public record ClustersApi(
         if (!request.caller().mayChange(to)) {
             throw HttpProblem.outsideClusters(request.caller(), ", not " + to);
         }
-        return writes.write(request, () -> renames.run(request, () -> alias, to));
+        return writes.write(request, () -> {
+            WriteOutcome outcome = renames.run(request, () -> alias, to);
+            return outcome instanceof WriteOutcome.Committed done && node.state().level() < FormatLevel.FORMER_ALIASES
+                    ? done.with(List.of("the keys of " + alias + " no longer follow the master, because the group has format level 1"))
+                    : outcome;
+        });
     }
 
     private CompletableFuture<ApiResponse> remove(ApiRequest request) {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import java.util.Optional;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -38,16 +39,17 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
 
     @RequestSchema("declareCluster")
     record Declare(
-            @JsonUnwrapped Declaration declaration, boolean acceptUnboundedLoss, boolean force, boolean dryRun) {}
+            @JsonUnwrapped Declaration declaration, @Nullable HostPort initialMaster, boolean acceptUnboundedLoss, boolean force, boolean dryRun) {}
 
     @ResponseSchema("declareCluster")
     record Preview(
             @Nullable HostPort master,
+            @JsonInclude(Include.NON_DEFAULT) boolean publishedOnly,
             @JsonInclude(Include.NON_EMPTY) List<String> serverChanges,
             @JsonInclude(Include.NON_EMPTY) List<String> warnings) {}
 
     @ResponseSchema(value = "Written", isPart = true)
-    record AfterWrite(@Nullable HostPort master) {}
+    record AfterWrite(@Nullable HostPort master, @JsonInclude(Include.NON_DEFAULT) boolean publishedOnly) {}
 
     @ResponseSchema("listDeclarations")
     record Listing(Role role, Stream<Item> clusters) {}
@@ -97,11 +99,16 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
     private CompletableFuture<ApiResponse> declare(ApiRequest request) {
         String alias = Fields.alias(request);
         Declare body = Json.body(request.body(), Declare.class);
-        ClusterSettings declared =
-                HttpProblem.require(body.declaration().settings()).orElse(null);
+        Optional<ClusterSettings> given = HttpProblem.require(body.declaration().settings());
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
         node.catchUp();
         RegisteredCluster known = node.state().clusters().get(alias).orElse(null);
+        ClusterSettings current = known == null ? null : known.settings().orElse(null);
+        ClusterSettings declared = given.map(each -> HttpProblem.valid("", () -> Declaration.withAdmitted(each, current))).orElse(null);
+        HostPort initial = body.initialMaster();
+        if (initial != null && known == null) {
+            ClustersApi.checkOwnership(request, declarations.service(), alias, initial);
+        }
         if (declared != null || (known != null && known.monitoring().isPresent())) {
             SettingsApi.requireAdmin(request, "configuring a monitored cluster");
         }
@@ -112,11 +119,12 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
             throw new HttpProblem(ProblemKind.FULL, MAX_WAITING + " clusters wait for their first master already");
         }
         Declarations.Plan plan = HttpProblem.require(declarations.plan(
-                alias, known, declared, new Declarations.Overrides(body.force(), body.acceptUnboundedLoss())));
+                alias, known, declared, new Declarations.Overrides(body.force(), body.acceptUnboundedLoss(), initial)));
         if (isDryRun) {
             return CompletableFuture.completedFuture(ApiResponse.ok(new Preview(
                     plan.master(),
-                    Declarations.serverChanges(known, declared, plan.master()),
+                    plan.isOnlyPublished(),
+                    plan.isOnlyPublished() ? List.of() : Declarations.serverChanges(known, declared, plan.master()),
                     known == null ? List.of() : SetupText.leftovers(known, declared))));
         }
         return writes.write(request, plan.write())
@@ -124,6 +132,6 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
                         .clusters()
                         .get(alias)
                         .map(each -> each.master().address())
-                        .orElse(null))));
+                        .orElse(null), plan.isOnlyPublished())));
     }
 }

@@ -71,13 +71,12 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         if (!isCurrent()) {
             return ApiResponse.text(503, OUTDATED);
         }
-        String alias = request.path("alias");
-        RegisteredCluster cluster = node.cluster(alias);
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
         if (node.delivery().holds().stream().anyMatch(hold -> hold.alias().equals(cluster.alias()))) {
             return ApiResponse.text(503, "unknown: the nodes differ about this master\n");
         }
         // a proxy may be using a successor that the restore has forgotten. A failover must still fence the old master
-        if (node.state().clusters().isUnverified(alias) && !cluster.isDemoting()) {
+        if (node.state().clusters().isUnverified(cluster.alias()) && !cluster.isDemoting()) {
             return ApiResponse.text(
                     503, "unknown: no probe has found the restored master to be the only writable one\n");
         }

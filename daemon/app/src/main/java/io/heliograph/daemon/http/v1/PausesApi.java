@@ -1,5 +1,17 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.fsm.Refused;
+import io.heliograph.fsm.StateMachine;
+import io.heliograph.failover.runtime.LiveController;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.core.config.Suggestion;
+import io.heliograph.daemon.http.server.HttpProblem;
+import java.util.concurrent.TimeUnit;
+import java.util.TreeSet;
+import java.util.Set;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.daemon.http.server.RouteAccess;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.heliograph.command.Command;
 import io.heliograph.core.masters.WriteService;
@@ -29,6 +41,12 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     @RequestSchema("pauseCluster")
     record Pause(@JsonProperty("for") String duration, @Nullable String reason, boolean dryRun) {}
 
+    @RequestSchema("beginMaintenance")
+    record Maintenance(@JsonProperty("for") String duration, @Nullable String reason, boolean force, boolean dryRun) {}
+
+    @RequestSchema("beginDataCentreMaintenance")
+    record DataCentreMaintenance(@JsonProperty("for") String duration, @Nullable String reason) {}
+
     @ResponseSchema(value = "Written", isPart = true)
     record PausedAll(@Nullable Instant pausedUntil) {}
 
@@ -50,17 +68,55 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                     return pause(request, null, duration(body.duration()), Fields.reason(body.reason()), body.dryRun());
                 })
                 .addWithDryRun("DELETE", pause, request -> pause(request, null, Duration.ZERO, "", false))
-                .addAsync("PUT", maintenance, request -> {
-                    Pause body = Json.body(request.body(), Pause.class);
-                    return pause(
-                            request,
-                            server(request),
-                            duration(body.duration()),
-                            Fields.reason(body.reason()),
-                            body.dryRun());
+                .addSlow("PUT", maintenance, RouteAccess.WRITE, this::beginMaintenance)
+                .addWithDryRun("DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false))
+                .addAsync("PUT", "/v1/maintenance/{dc}", request -> {
+                    DataCentreMaintenance body = Json.body(request.body(), DataCentreMaintenance.class);
+                    return maintainDataCentre(request, duration(body.duration()), Fields.reason(body.reason()));
                 })
-                .addWithDryRun(
-                        "DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false));
+                .addAsync("DELETE", "/v1/maintenance/{dc}", request -> maintainDataCentre(request, Duration.ZERO, ""));
+    }
+
+    private CompletableFuture<ApiResponse> maintainDataCentre(ApiRequest request, Duration time, String reason) {
+        String name = request.path("dc");
+        node.catchUp();
+        ReplicatedState state = node.state();
+        Set<String> known = new TreeSet<>(state.dataCentreMaintenance().keySet());
+        state.stores().all().forEach(store -> known.add(store.dataCentre()));
+        state.clusters().monitored().forEach(cluster -> known.addAll(cluster.monitoring().orElseThrow().placement().dataCentres().values()));
+        node.log().members().forEach(member -> known.add(dryRuns.controller().dataCentreOf(member.id())));
+        if (!known.contains(name)) {
+            throw HttpProblem.conflict("no node and no monitored server is in the data centre '" + name + "'" + Suggestion.among(known, name));
+        }
+        Command.Pause terms = service.pauseCommand("", null, time, reason);
+        return writes.write(request, () -> service.append(new Command.MaintainDataCentre(name, terms.until(), terms.decidedAt(), reason), request.caller().nameInHistory()));
+    }
+
+    private CompletableFuture<ApiResponse> beginMaintenance(ApiRequest request) {
+        Maintenance body = Json.body(request.body(), Maintenance.class);
+        HostPort server = server(request);
+        Duration time = duration(body.duration());
+        RegisteredCluster cluster = node.cluster(request.path("alias"));
+        String alias = cluster.alias();
+        Command.Pause pause = service.pauseCommand(alias, server, time, Fields.reason(body.reason()));
+        ClustersApi.requireMonitored(node, alias, server);
+        if (DryRuns.isRequested(request, body.dryRun())) {
+            return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, pause));
+        }
+        LiveController controller = dryRuns.controller();
+        Command guarded = body.force()
+                ? pause
+                : Pauses.guarded(pause, cluster, controller.probeNow(alias, server).completeOnTimeout(controller.report(alias), 1, TimeUnit.SECONDS).join());
+        // at format level 1, this node decides alone
+        boolean isDecidedHere = node.state().level() < Command.BeginMaintenance.LEVEL;
+        if (isDecidedHere && StateMachine.dryRun(node.state(), alias, guarded).result() instanceof Refused refused) {
+            throw HttpProblem.conflict(refused.message());
+        }
+        return writes.write(request, () -> {
+                    WriteOutcome outcome = service.append(isDecidedHere ? pause : guarded, request.caller().nameInHistory());
+                    return outcome instanceof WriteOutcome.Committed done ? done.with(Pauses.warnings(cluster, pause)) : outcome;
+                })
+                .thenCompose(response -> awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
     }
 
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
@@ -91,7 +147,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
 
     private CompletableFuture<ApiResponse> pause(
             ApiRequest request, @Nullable HostPort server, Duration time, String reason, boolean dryRunField) {
-        String alias = request.path("alias");
+        String alias = node.cluster(request.path("alias")).alias();
         Command.Pause command = service.pauseCommand(alias, server, time, reason);
         ClustersApi.requireMonitored(node, alias, server);
         if (DryRuns.isRequested(request, dryRunField)) {

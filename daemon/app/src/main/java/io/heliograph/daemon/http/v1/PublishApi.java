@@ -99,7 +99,7 @@ public record PublishApi(
         return approved.thenCompose(approval -> writes.write(
                 request,
                 () -> names.registering(alias, () -> {
-                    ClustersApi.checkOwnership(request, service, given, approval.master());
+                    ClustersApi.checkOwnership(request, service, alias, approval.master());
                     WriteOutcome outcome = service.publish(
                             given,
                             approval.master(),

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.daemon.admin.MasterMove;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -66,8 +67,11 @@ public record ReparentApi(
     record Switchover(
             @Nullable List<String> allowUsers,
             @Nullable HostPort candidate,
+            @Nullable String candidateDataCentre,
             boolean dryRun,
             @Nullable HostPort expected,
+            @Nullable HostPort from,
+            @Nullable String fromDataCentre,
             @Nullable List<String> ignore,
             @Nullable String reason)
             implements Guarded {}
@@ -75,6 +79,7 @@ public record ReparentApi(
     @RequestSchema("failover")
     record Failover(
             @Nullable HostPort candidate,
+            @Nullable String candidateDataCentre,
             boolean dryRun,
             @Nullable HostPort expected,
             boolean force,
@@ -101,6 +106,9 @@ public record ReparentApi(
     @ResponseSchema("ReparentResult")
     record Completed(@JsonUnwrapped Summary summary, @JsonUnwrapped TimelineJson steps, String reason, long revision) {}
 
+    @ResponseSchema("ReparentResult")
+    record Unchanged(@JsonUnwrapped Summary summary, String unchanged) {}
+
     @ResponseSchema(value = "Problem", isPart = true)
     record OtherMaster(HostPort actual) {}
 
@@ -115,7 +123,21 @@ public record ReparentApi(
                 .map(ReparentApi::ignorable)
                 .collect(Collectors.toSet());
         Request wanted = Request.switchover(body.candidate(), ignored, reason(body.reason(), "switchover"));
-        return reparent(request, wanted, body, Set.copyOf(Fields.orEmpty(body.allowUsers())), Long.MAX_VALUE);
+        MasterMove move = new MasterMove(body.from(), body.fromDataCentre(), body.candidate(), body.candidateDataCentre());
+        if (!move.equals(MasterMove.ANY)) {
+            node.catchUp();
+            RegisteredCluster cluster = node.cluster(request.path("alias"));
+            HostPort master = cluster.master().address();
+            Optional<String> done = HttpProblem.require(move.whyUnneeded(cluster, server -> service.findServer(server, List.of(master)).isPresent()));
+            if (done.isPresent() && (body.expected() == null || master.equals(body.expected()))) {
+                DryRuns.isRequested(request, body.dryRun());
+                Unchanged unchanged = new Unchanged(new Summary(cluster.alias(), master, master, 0, List.of(), List.of()), done.get());
+                return body.dryRun()
+                        ? CompletableFuture.completedFuture(ApiResponse.ok(unchanged))
+                        : writes.awaitDelivery(service.unchanged(cluster), WaitOptions.of(request), unchanged);
+            }
+        }
+        return reparent(request, wanted, move, body, Set.copyOf(Fields.orEmpty(body.allowUsers())), Long.MAX_VALUE);
     }
 
     private CompletableFuture<ApiResponse> failover(ApiRequest request) {
@@ -136,6 +158,7 @@ public record ReparentApi(
         return reparent(
                 request,
                 wanted,
+                new MasterMove(null, null, body.candidate(), body.candidateDataCentre()),
                 body,
                 Set.of(),
                 Objects.requireNonNullElse(body.maxLostTransactions(), Long.MAX_VALUE));
@@ -157,7 +180,7 @@ public record ReparentApi(
     }
 
     private CompletableFuture<ApiResponse> reparent(
-            ApiRequest request, Request wanted, Guarded body, Set<String> allowedUsers, long maxLost) {
+            ApiRequest request, Request wanted, MasterMove move, Guarded body, Set<String> allowedUsers, long maxLost) {
         WaitOptions wait = WaitOptions.of(request);
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         String alias = cluster.alias();
@@ -171,7 +194,7 @@ public record ReparentApi(
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
 
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
-        Plan plan = preflights.planner().plan(cluster, wanted, allowedUsers);
+        Plan plan = preflights.planner().plan(cluster, wanted, allowedUsers, HttpProblem.require(move.candidates(cluster)));
         Summary planned = new Summary(
                 alias,
                 master,

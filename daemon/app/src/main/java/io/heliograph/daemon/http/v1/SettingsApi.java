@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.ClusterSetup;
@@ -41,7 +43,7 @@ public record SettingsApi(
 
     public void addTo(Router router) {
         router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
-                .addSlow("PATCH", "/v1/clusters/{alias}", RouteAccess.ADMIN, this::configure);
+                .addSlow("PATCH", "/v1/clusters/{alias}", RouteAccess.WRITE, this::configure);
     }
 
     private CompletableFuture<ApiResponse> add(ApiRequest request) {
@@ -86,7 +88,14 @@ public record SettingsApi(
         node.catchUp();
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         Capacity.OF_THIS_NODE.checkCluster(node.state(), cluster.alias(), patch.added());
-        return write(request, cluster.alias(), () -> setup.apply(cluster, patch));
+        if (request.isByAdmin()) {
+            return write(request, cluster.alias(), () -> setup.apply(cluster, patch));
+        }
+        Placement ranges = cluster.monitoring().map(Monitoring::placement).orElse(Placement.NONE);
+        if (ranges.admitted().isEmpty() || !patch.staysWithin(ranges)) {
+            requireAdmin(request, "any change but adding and removing servers within an admitted range");
+        }
+        return write(request, cluster.alias(), () -> setup.applyWithinRanges(cluster, patch));
     }
 
     private CompletableFuture<ApiResponse> write(ApiRequest request, String alias, Supplier<WriteOutcome> write) {

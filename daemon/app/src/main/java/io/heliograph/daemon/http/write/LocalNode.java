@@ -47,11 +47,11 @@ public record LocalNode(
     }
 
     /**
-     * @throws HttpProblem if no cluster has this alias
+     * @throws HttpProblem if no cluster has this alias, or had it before a renaming
      */
     public RegisteredCluster cluster(String alias) {
         return state().clusters()
-                .get(alias)
+                .named(alias)
                 .orElseThrow(() -> new HttpProblem(
                         ProblemKind.UNKNOWN_CLUSTER,
                         state().clusters().waiting().contains(alias)

@@ -134,8 +134,9 @@ paths:
         Idempotent. Absent fields keep their values, and a cooldown continues. If automatic failover is on afterwards, a change
         of the servers, maxDataLoss or noPromote is first checked against the servers; 409 lists the problems, and nothing is changed.
         Otherwise, the node sets the dynamic variables that automatic failover needs, which can take a minute. If a step fails, 409 lists
-        the cause and the changes so far, and the request can be repeated.
-      x-role: admin
+        the cause and the changes so far, and the request can be repeated. Needs the role admin, except to add and remove servers within
+        an admitted range.
+      x-role: write
       requestBody:
         required: true
         content:
@@ -161,13 +162,15 @@ paths:
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 publishReplicas: { type: boolean, description: "Publish the replicas that serve reads. False deletes the key, and resets maxReplicaLag." }
                 maxReplicaLag: { type: string, description: "The highest lag of a published replica: 1s to 1d, or default, which is 10s." }
+                admit: { description: "Ranges whose replicas are monitored when they appear, as RANGE:PORT@DC; replaces the list.", type: array, items: { type: string } }
+                binlogClients: { description: "Readers of the binary log that are no replicas, as USER@HOST; replaces the list.", type: array, items: { type: string } }
                 acceptUnboundedLoss: { type: boolean, description: "Without hooks.fence, turning automatic failover on with maxDataLoss, or changing that bound, gets 409 unless this is true. Not stored." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
       responses: *write
     delete:
       operationId: removeCluster
-      summary: Remove a cluster. Its keys stay, and are no longer updated or repaired, unless deleteKeys is true
+      summary: Remove a cluster or a former alias, if it exists. Its keys stay, and are no longer updated or repaired, unless deleteKeys is true
       x-role: write
       parameters:
         - { name: deleteKeys, in: query, schema: { type: boolean, default: false } }
@@ -209,6 +212,9 @@ paths:
                 sameDcOnly: { type: boolean }
                 publishReplicas: { type: boolean }
                 maxReplicaLag: { type: string }
+                admit: { type: array, items: { type: string } }
+                binlogClients: { type: array, items: { type: string } }
+                initialMaster: { description: "Published if the cluster is new, and has no servers or cannot be monitored.", $ref: "#/components/schemas/HostPort" }
                 acceptUnboundedLoss: { type: boolean, description: "Without hooks.fence, turning automatic failover on with maxDataLoss, or changing that bound, gets 409 unless this is true. Not stored." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
@@ -216,7 +222,7 @@ paths:
       responses:
         "200":
           description: Committed; after a dry run, the master, the cost of semi-sync, and what would stay on the servers.
-          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { type: object, properties: { master: { type: [string, "null"] }, serverChanges: { type: array, items: { type: string } }, warnings: { type: array, items: { type: string } } }, required: [master], additionalProperties: false }] } } }
+          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { type: object, properties: { master: { type: [string, "null"] }, publishedOnly: { type: boolean }, serverChanges: { type: array, items: { type: string } }, warnings: { type: array, items: { type: string } } }, required: [master], additionalProperties: false }] } } }
         "202": { description: "Committed, but not delivered to the requested stores before the timeout.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/master:
@@ -424,9 +430,11 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }, { name: server, in: path, required: true, schema: { $ref: "#/components/schemas/HostPort" } }]
     put:
       operationId: beginMaintenance
-      summary: Put a server into maintenance
+      summary: Put a server into maintenance; 409 if the master needs its semi-sync ACKs, unless force is true
       x-role: write
-      requestBody: *pause
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { for: { type: string }, reason: { type: string }, force: { type: boolean }, dryRun: { type: boolean } }, required: [for], additionalProperties: false } } }
       responses: *writeOrDryRun
     delete:
       operationId: endMaintenance
@@ -434,6 +442,21 @@ paths:
       x-role: write
       parameters: [{ $ref: "#/components/parameters/dryRun" }]
       responses: *writeOrDryRun
+  /v1/maintenance/{dc}:
+    parameters: [{ name: dc, in: path, required: true, schema: { type: string } }]
+    put:
+      operationId: beginDataCentreMaintenance
+      summary: Rank the candidates of a data centre last, and let no stopped store of it block a switchover
+      x-role: write
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { for: { type: string }, reason: { type: string } }, required: [for], additionalProperties: false } } }
+      responses: *write
+    delete:
+      operationId: endDataCentreMaintenance
+      summary: End the maintenance of a data centre
+      x-role: write
+      responses: *write
   /v1/notify:
     post:
       operationId: sendTestNotification
@@ -491,7 +514,10 @@ paths:
             schema:
               type: object
               properties:
-                candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                candidate: { description: "The replica to promote; the best one if absent. Nothing changes if it is the master.", $ref: "#/components/schemas/HostPort" }
+                candidateDataCentre: { description: "Promote the best replica of this data centre. Nothing changes if the master is there.", type: string }
+                from: { description: "Nothing changes unless this is the master.", $ref: "#/components/schemas/HostPort" }
+                fromDataCentre: { description: "Move the master out of this data centre. Nothing changes if it is elsewhere.", type: string }
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, errant-transactions, purged-transactions, older-version] } }
@@ -521,6 +547,7 @@ paths:
               type: object
               properties:
                 candidate: { description: "The replica to promote, unless another one has received more; the best one if absent.", $ref: "#/components/schemas/HostPort" }
+                candidateDataCentre: { description: "As candidate, with the best replica of this data centre.", type: string }
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 force: { type: boolean, description: "Overrides every ignorable blocker." }
@@ -572,7 +599,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: renameCluster
-      summary: Give a cluster another alias; the keys of the old alias stay, and are no longer updated
+      summary: Give a cluster another alias; the keys of the old alias follow the master until that alias is removed
       description: A monitored cluster needs the role admin, because the alias selects its database logins. A warning says if they change.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
@@ -1043,6 +1070,7 @@ components:
         serverChanges: { description: "After a repair, or with automatic failover: what was set on the database servers, and what semi-sync adds to each commit; one line each.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
         master: { description: "After a declaration; null while the cluster waits for its first master.", type: [string, "null"] }
+        publishedOnly: { description: "After a declaration whose initialMaster was published, without monitoring.", type: boolean }
         released: { description: The clusters whose failovers were released., type: array, items: { type: string } }
         pausedUntil: { description: After pausing or resuming all clusters., $ref: "#/components/schemas/Deadline" }
       required: [revision, outcome, changed, entries, delivered]
@@ -1051,6 +1079,7 @@ components:
       type: object
       properties:
         alias: { type: string }
+        formerKeys: { description: "The keys of former aliases, which still follow the master.", type: array, items: { type: string } }
         name: { $ref: "#/components/schemas/HostPort" }
         master: { $ref: "#/components/schemas/HostPort" }
         loss: { description: "Of the last change of master.", oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
@@ -1104,6 +1133,8 @@ components:
         sameDcOnly: { const: true }
         publishReplicas: { const: true }
         maxReplicaLag: { type: string }
+        admit: { type: array, items: { type: string } }
+        binlogClients: { type: array, items: { type: string } }
       additionalProperties: false
     Severity:
       description: "critical: applications cannot write, or the master is unknown. warning: they can, but redundancy is reduced."
@@ -1193,6 +1224,8 @@ components:
         sameDcOnly: { type: boolean }
         publishReplicas: { type: boolean }
         maxReplicaLag: { type: [string, "null"], description: "Null unless the replicas are published." }
+        admit: { type: array, items: { type: string } }
+        binlogClients: { type: array, items: { type: string } }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
         pausedUntil: { description: "The later of the cluster's pause and that of all clusters. A time in the year 9999 stands for the pause of a restored group, which only DELETE /v1/pause ends.", $ref: "#/components/schemas/Deadline" }
         maintenance:
@@ -1532,6 +1565,7 @@ components:
         alias: { type: string }
         from: { $ref: "#/components/schemas/HostPort" }
         to: { type: [string, "null"], description: "Null if no replica can be promoted." }
+        unchanged: { type: string, description: "Where the master is, if a switchover had nothing to do." }
         blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
         lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received. They are unconfirmed commits if expectedLoss, or the outcome of loss, is none." }
         expectedLoss: { description: "For a dry run, the outcome of loss that a failover would have. Null for a switchover, and if there are blockers.", enum: [none, lost, unknown, null] }

@@ -38,6 +38,7 @@ class LimitedTokenTest {
     private static final List<Allowed> ALLOWED = List.of(
             new Allowed("PUT", "/v1/clusters/{alias}", "{'master':'{server}'}", 200),
             new Allowed("PUT", "/v1/clusters/{alias}/declaration", "{'servers':['db1:3306','{server}']}", 403),
+            new Allowed("PATCH", "/v1/clusters/{alias}", "{'addServers':['{server}']}", 403),
             new Allowed("POST", "/v1/clusters/{alias}/acknowledge", "", 200),
             new Allowed("POST", "/v1/clusters/{alias}/unsafe/declare-stopped", "{'server':'{server}'}", 200),
             new Allowed("POST", "/v1/clusters/{alias}/rejoin", "{'server':'{server}'}", 409),

@@ -248,6 +248,10 @@ class OpenApiTest {
             call(node, "POST", orders + "/rebuild", "{'server':'" + one.address() + "','dryRun':true}", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
+            node.commit(new Command.RaiseLevel(Command.MaintainDataCentre.LEVEL));
+            call(node, "PUT", "/v1/maintenance/dc1", "{'for':'1h'}", 200);
+            call(node, "DELETE", "/v1/maintenance/dc1", "", 200);
+            call(node, "POST", orders + "/switchover", "{'fromDataCentre':'dc2'}", 200);
             call(node, "POST", "/v1/unsafe/release-failovers", "", 200);
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);

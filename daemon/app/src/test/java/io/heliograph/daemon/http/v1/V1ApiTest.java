@@ -217,7 +217,6 @@ class V1ApiTest {
     void when_a_cluster_is_unknown_then_it_is_404() {
         for (Reply reply : new Reply[] {
             client.get("/v1/clusters/nosuch"),
-            client.call("DELETE", "/v1/clusters/nosuch", ""),
             client.call("PUT", "/v1/clusters/nosuch/master", "{\"master\":\"db2:1\"}"),
             client.call("POST", "/v1/clusters/nosuch/submit", "")
         }) {
@@ -237,9 +236,7 @@ class V1ApiTest {
                         + "\"delivered\":{\"dc1\":{\"internal\":true}}}");
         expect(client.get("/v1/clusters"), 200, "[]");
         assertThat(client.get("/v1/kv/mysql/master/orders").status()).isEqualTo(200);
-        assertThat(client.call("DELETE", "/v1/clusters/orders?deleteKeys=true", "")
-                        .status())
-                .isEqualTo(404);
+        assertThat(client.call("DELETE", "/v1/clusters/orders", "").json().path("changed").asBoolean()).isFalse();
         assertThat(client.call("DELETE", "/v1/clusters/orders?deleteKeys=yes", "")
                         .status())
                 .isEqualTo(400);

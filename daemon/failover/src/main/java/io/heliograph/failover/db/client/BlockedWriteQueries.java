@@ -1,5 +1,6 @@
 package io.heliograph.failover.db.client;
 
+import java.util.stream.Stream;
 import static io.heliograph.failover.db.client.StatusQueries.number;
 
 import io.heliograph.failover.db.CommitStall;
@@ -71,6 +72,10 @@ final class BlockedWriteQueries {
     static CompletableFuture<ServerStatus> addTo(ServerStatus status, SqlConnection connection, CommitStall stall) {
         long now = System.nanoTime();
         if (!stall.observe(status, now)) {
+            if (hasPerformanceSchema(status) && status.isWritable() && stall.isWarmUpDue(status, now)) {
+                Stream.concat(Stream.of("select 1 from performance_schema.processlist limit 0"), status.flavor().fullDiskQuery(0).stream())
+                        .forEach(connection::query);
+            }
             return CompletableFuture.completedFuture(status);
         }
         return connection
@@ -82,9 +87,12 @@ final class BlockedWriteQueries {
     }
 
     /** MySQL copies {@code information_schema.processlist} into a file, which hangs with the disk. */
-    private static String withSchema(String query, ServerStatus status) {
-        boolean isEnabled = "ON".equals(status.settings().get("performance_schema"));
-        return query.replace("{schema}", isEnabled ? "performance_schema" : "information_schema");
+    static String withSchema(String query, ServerStatus status) {
+        return query.replace("{schema}", hasPerformanceSchema(status) ? "performance_schema" : "information_schema");
+    }
+
+    private static boolean hasPerformanceSchema(ServerStatus status) {
+        return "ON".equals(status.settings().get("performance_schema"));
     }
 
     private static CompletableFuture<List<Map<String, String>>> withoutWorkingWrites(

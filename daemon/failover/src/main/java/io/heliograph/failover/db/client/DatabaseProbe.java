@@ -129,6 +129,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Logins adminLogins;
     private final Duration timeout;
     private final Predicate<InetAddress> isLoopback;
+    private final BinlogClients binlogClients;
     private final LastLogins lastLogins = new LastLogins();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("database-probe", true), NioIoHandler.newFactory());
@@ -194,6 +195,7 @@ public final class DatabaseProbe implements AutoCloseable {
             boolean isMySql, Logins logins, Logins adminLogins, Duration timeout, Predicate<InetAddress> isLoopback) {
         this.isLoopback = isLoopback;
         this.isMySql = isMySql;
+        this.binlogClients = new BinlogClients(isMySql);
         this.logins = logins;
         this.adminLogins = adminLogins;
         this.timeout = timeout;
@@ -240,6 +242,8 @@ public final class DatabaseProbe implements AutoCloseable {
             if (failure != null) {
                 connections.remove(server, opened);
                 opened.close();
+            } else if (connections.containsKey(server)) {
+                binlogClients.refresh(server, opened.connection().join(), status);
             }
         });
     }
@@ -357,6 +361,25 @@ public final class DatabaseProbe implements AutoCloseable {
 
     void rememberBinlogFilters(HostPort server, String runId, Map<String, String> filters) {
         binlogFilters.put(server, Map.of(runId, filters));
+    }
+
+    public BinlogClients binlogClients() {
+        return binlogClients;
+    }
+
+    /** Lists a server's {@link BinlogClients} now, over a temporary connection. Fails like {@link #probe}. */
+    public CompletableFuture<List<BinlogClients.Client>> readBinlogClients(HostPort server) {
+        CompletableFuture<SqlConnection> connected = connect(server, logins);
+        return connected
+                .thenCompose(connection -> binlogClients.read(connection, ServerStatus.UNKNOWN))
+                .orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .whenComplete((clients, failure) -> connected.thenAccept(SqlConnection::close));
+    }
+
+    /** Whether this node would verify the certificate of a named server before it logs in. */
+    public boolean verifies(HostPort server) {
+        DatabaseLogin login = logins.at(server);
+        return login != null && login.has(DatabaseTls.Mode.VERIFIED);
     }
 
     public LastLogins lastLogins() {
@@ -488,6 +511,7 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Closes the connections to a server that is no longer monitored, and lifts its measures. */
     public void forget(HostPort server) {
         stalls.remove(server);
+        binlogClients.forget(server);
         lastLogins.forget(server);
         binlogFilters.remove(server);
         tables.remove(server);
@@ -509,7 +533,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private CompletableFuture<SqlConnection> connect(HostPort server, Logins allowed) {
         DatabaseLogin login = allowed.at(server);
         if (login == null) {
-            return CompletableFuture.failedFuture(new CancellationException("no administrator has named this server"));
+            return CompletableFuture.failedFuture(new CancellationException("no administrator has named this server, or it lies in an admitted range and this node has no ca"));
         }
         DatabaseLogin withoutTls = new DatabaseLogin(login.user(), login.password(), null, login.trustsKeys());
         return address(server.host())

@@ -29,7 +29,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The top of the repository. The modules inside daemon override it. -->
@@ -39,8 +39,8 @@
     <atomix.version>3.1.12</atomix.version>
     <consul-client.version>1.5.3</consul-client.version>
     <curator.version>5.9.0</curator.version>
-    <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
-    <commonmark.version>0.28.0</commonmark.version>
+    <sqlite-jdbc.version>3.55.0.0</sqlite-jdbc.version>
+    <commonmark.version>0.33.0</commonmark.version>
     <picocli.version>4.7.7</picocli.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
@@ -53,52 +53,53 @@
     <tests.limits>-Djunit.jupiter.execution.timeout.default=${tests.timeout} -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
     <!-- Overrides of outdated transitive dependencies -->
-    <netty.version>4.2.21.Final</netty.version>
+    <netty.version>4.2.22.Final</netty.version>
     <guava.version>33.8.0-jre</guava.version>
+    <!-- Atomix is built against version 4. -->
     <kryo.version>4.0.3</kryo.version>
-    <okhttp.version>4.12.0</okhttp.version>
-    <okio.version>3.16.4</okio.version>
-    <kotlin.version>2.2.21</kotlin.version>
-    <retrofit.version>2.12.0</retrofit.version>
-    <zookeeper.version>3.9.6</zookeeper.version>
-    <commons-lang3.version>3.20.0</commons-lang3.version>
+    <okhttp.version>5.5.1</okhttp.version>
+    <okio.version>3.19.0</okio.version>
+    <kotlin.version>2.5.0</kotlin.version>
+    <retrofit.version>3.0.0</retrofit.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
+    <commons-lang3.version>3.22.0</commons-lang3.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <classgraph.version>4.8.200</classgraph.version>
-    <asm.version>9.9.1</asm.version>
-    <objenesis.version>3.4</objenesis.version>
+    <classgraph.version>6.0.4</classgraph.version>
+    <asm.version>9.11.1</asm.version>
+    <objenesis.version>3.7</objenesis.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <grpc.version>1.85.1</grpc.version>
+    <grpc.version>1.86.0</grpc.version>
     <!-- Version 8 needs Jackson 3, and consul-client needs Jackson 2. -->
-    <fabric8.version>7.9.0</fabric8.version>
+    <fabric8.version>7.9.1</fabric8.version>
 
     <jetcd.version>0.8.7</jetcd.version>
-    <!-- The release that gRPC and jetcd are built with. -->
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <jetty.version>12.1.15</jetty.version>
-    <jackson.version>2.22.4</jackson.version>
+    <jetty.version>12.1.16</jetty.version>
+    <jackson.version>2.23.1</jackson.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <micrometer.version>1.17.3</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <hikari.version>7.1.0</hikari.version>
-    <mariadb-java-client.version>3.5.11</mariadb-java-client.version>
+    <mariadb-java-client.version>4.0.0</mariadb-java-client.version>
     <postgresql.version>42.7.15</postgresql.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.10</logback.version>
     <jspecify.version>1.0.1</jspecify.version>
 
-    <surefire.version>3.5.6</surefire.version>
-    <junit.version>5.14.5</junit.version>
+    <surefire.version>3.7.0</surefire.version>
+    <junit.version>6.1.3</junit.version>
+    <!-- Later versions print a notice of their own into the output of every test run. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.4.2</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
 
-    <asciidoctorj.version>3.0.1</asciidoctorj.version>
-    <error-prone.version>2.42.0</error-prone.version>
-    <nullaway.version>0.12.15</nullaway.version>
-    <spotless.version>2.46.1</spotless.version>
-    <palantir-java-format.version>2.50.0</palantir-java-format.version>
+    <asciidoctorj.version>3.1.0</asciidoctorj.version>
+    <error-prone.version>2.54.0</error-prone.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <spotless.version>3.12.0</spotless.version>
+    <palantir-java-format.version>2.103.0</palantir-java-format.version>
   </properties>
 
   <dependencyManagement>
@@ -343,6 +344,11 @@
         <version>${okhttp.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.squareup.okhttp3</groupId>
+        <artifactId>okhttp-jvm</artifactId>
+        <version>${okhttp.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.squareup.okio</groupId>
         <artifactId>okio</artifactId>
         <version>${okio.version}</version>
@@ -445,12 +451,12 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>2.49.0</version>
+        <version>${error-prone.version}</version>
       </dependency>
       <dependency>
         <groupId>org.checkerframework</groupId>
         <artifactId>checker-qual</artifactId>
-        <version>3.52.1</version>
+        <version>4.5.0</version>
       </dependency>
       <dependency>
         <groupId>net.jqwik</groupId>
@@ -470,7 +476,7 @@
       <dependency>
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
-        <version>1.5.9</version>
+        <version>3.0.9</version>
         <exclusions>
           <exclusion>
             <groupId>com.fasterxml.jackson.dataformat</groupId>
@@ -508,15 +514,14 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <!-- Later versions need Maven 3.9. -->
-          <version>3.10.3</version>
+          <version>5.1.14</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
             </sourceDirectories>
@@ -535,7 +540,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.14.1</version>
+          <version>3.16.0</version>
           <configuration>
             <showWarnings>true</showWarnings>
             <parameters>true</parameters>
@@ -605,15 +610,15 @@
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.9.0</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-antrun-plugin</artifactId>
@@ -621,14 +626,14 @@
         </plugin>
         <plugin>
           <artifactId>maven-assembly-plugin</artifactId>
-          <version>3.7.1</version>
+          <version>3.8.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.3</version>
+        <version>3.8.0</version>
         <executions>
           <execution>
             <id>one-version-of-everything</id>
@@ -639,11 +644,10 @@
               <rules>
                 <dependencyConvergence/>
                 <requireJavaVersion>
-                  <version>[17,)</version>
+                  <version>[25,)</version>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8,)</version>
-                  <message>The build needs Maven 3.8. Replace mvn with "$(deploy/find-maven.sh)".</message>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>
@@ -690,13 +694,13 @@
     <profile>
       <id>lint</id>
       <activation>
-        <jdk>[17,22)</jdk>
+        <jdk>[25,26)</jdk>
       </activation>
       <properties>
         <!-- A pattern for the file names of the tests that Error Prone skips. run-tests.sh sets it from .ci/lint-exempt. -->
         <lint.exempt>.*</lint.exempt>
         <lint.excluded>.*/(generated-sources/.*|(src/(test|fixtures|programs)|testing/src/main)/java/.*/(${lint.exempt}))</lint.excluded>
-        <lint.error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:${lint.excluded} -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</lint.error-prone>
+        <lint.error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:${lint.excluded} -XepOpt:NullAway:OnlyNullMarked=true -Xep:UnnamedVariable:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:NotJavadoc:OFF -Xep:BoxingComparator:OFF -Xep:InlineFormatString:OFF -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</lint.error-prone>
       </properties>
       <build>
         <plugins>
@@ -705,10 +709,12 @@
             <configuration>
               <fork>true</fork>
               <compilerArgs>
-                <arg>-Xlint:all,-processing,-serial,-try,-options,-classfile</arg>
+                <!-- The generated code falls through; Error Prone checks ours. -->
+                <arg>-Xlint:all,-fallthrough,-processing,-serial,-try,-options,-classfile</arg>
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the path of a Maven that can build Heliograph. The plugin for Protocol Buffers needs Maven 3.8 or newer.
+# Prints the path of a Maven that can build Heliograph. The build needs Maven 3.10 or newer.
 #
 #   deploy/find-maven.sh
 #
@@ -8,7 +8,7 @@
 set -euo pipefail
 
 root="$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
-release=3.9.11
+release=3.10.3
 home="$root/target/maven/apache-maven-$release"
 
 fail() {
@@ -23,7 +23,7 @@ pattern='Apache Maven (([0-9]+)\.([0-9]+)\.([0-9]+))'
 version="${BASH_REMATCH[1]}"
 number=$((BASH_REMATCH[2] * 10000 + BASH_REMATCH[3] * 100 + BASH_REMATCH[4]))
 [ "$number" -ge 30603 ] || fail "$installed is Maven $version; install Maven 3.6.3 or newer"
-if [ "$number" -ge 30800 ]; then
+if [ "$number" -ge 31000 ]; then
   echo "$installed"
   exit
 fi

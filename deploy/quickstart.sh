@@ -9,7 +9,7 @@
 #   --build         build this clone, even if heliograph is on the PATH
 #   --check         do not stay up: exit with 0 if everything happened as printed, otherwise with 1
 #
-# Uses the heliograph on the PATH, or builds it with a JDK (17 or newer) and Maven. Needs no root, listens on loopback only, and
+# Uses the heliograph on the PATH, or builds it with a JDK (25 or newer) and Maven. Needs no root, listens on loopback only, and
 # removes its processes and files when it ends.
 set -euo pipefail
 
@@ -167,7 +167,7 @@ compile_application() {
   lib="$(program_home)/lib"
   mkdir "$directory"
   "${jvm[@]}" -m jdk.compiler/com.sun.tools.javac.Main -d "$directory" "$here/demo/Application.java" ||
-    fail "cannot compile the application: install a JDK (17 or newer), or set JAVA_HOME"
+    fail "cannot compile the application: install a JDK (25 or newer), or set JAVA_HOME"
   local jars=("$lib"/{sqlite-jdbc,mariadb-java-client}-*.jar)
   quoted exec "${jvm[@]}" --enable-native-access=ALL-UNNAMED -Djava.io.tmpdir="$directory" -Dmariadb.logging.disable=true \
     -cp "$directory:${jars[0]}:${jars[1]}" Application >"$directory/java"

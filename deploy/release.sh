@@ -14,8 +14,8 @@
 #   --sign        sign the checksums with this GnuPG key, and create a signed apt repository
 #
 # Creates in target/release: a tarball, a Debian package and an RPM that use the machine's Java, a container image with
-# the newest Java 17 of this distribution, the bill of materials, and SHA256SUMS. Fails if two builds of the commit
-# differ. Needs Debian, a JDK 17, Maven, git and rpmbuild; --package needs only dpkg-deb of Debian. The test installs
+# a copy of that Java, the bill of materials, and SHA256SUMS. Fails if two builds of the commit
+# differ. Needs Debian, a JDK 25, Maven, git and rpmbuild; --package needs only dpkg-deb of Debian. The test installs
 # the package on this machine, as root, and purges it; it runs the image if there is a Docker engine.
 # See docs/design/development.md#publish-a-release.
 set -euo pipefail
@@ -24,7 +24,7 @@ root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 release="$root/target/release"
 work="$root/target/release-work"
 modules=java.base,java.desktop,java.naming,java.net.http,java.security.jgss,java.security.sasl,java.sql,jdk.management
-modules=$modules,jdk.net,jdk.unsupported,jdk.crypto.ec,jdk.random,jdk.jfr
+modules=$modules,jdk.net,jdk.unsupported,jdk.jfr
 
 say() { printf '%s\n' "$*"; }
 fail() {
@@ -140,7 +140,8 @@ Version: $1
 Architecture: all
 Maintainer: ${maintainer:-Local build <root@localhost>}
 Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
-Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser, curl, procps
+Depends: adduser, curl, procps
+Recommends: openjdk-25-jre-headless | java25-runtime-headless
 Section: database
 Priority: optional
 Description: master discovery and failover for replicated databases
@@ -161,12 +162,8 @@ unpack_debian() {
   done
 }
 
-# The Java of this machine may lack security updates of the distribution.
 build_java() {
-  local java
-  unpack_debian "$work/java" openjdk-17-jre-headless openjdk-17-jdk-headless
-  java="$(echo "$work"/java/usr/lib/jvm/java-17-*)"
-  "$java/bin/jlink" --add-modules "$modules" --strip-java-debug-attributes --no-header-files --no-man-pages --compress=0 \
+  "${JAVA_HOME:+$JAVA_HOME/bin/}jlink" --add-modules "$modules" --strip-java-debug-attributes --no-header-files --no-man-pages \
     --output "$1"
   "$1/bin/java" -Xshare:dump >/dev/null
   say "image: $("$1/bin/java" --version | sed -n 2p)"

@@ -4,7 +4,7 @@
 
 bare="$work/root"
 
-# Creates $bare with Debian's minimum, and with this machine's apt sources and certificate authorities.
+# Creates $bare with Debian's minimum, and with this machine's apt sources, certificate authorities and JDK.
 # The arguments are options of mmdebstrap.
 create_bare_root() {
   local file sources=()
@@ -19,6 +19,11 @@ create_bare_root() {
     --setup-hook='cp -rL --parents /etc/hosts /usr/local/share/ca-certificates "$1"' \
     "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$bare" "${sources[@]}" >"$work/log" 2>&1 ||
     { tail -n 20 "$work/log" >&2 && exit 1; }
+  # Debian 12 has no Java 25
+  local jdk="${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}"
+  mkdir -p "$bare/usr/lib/jvm"
+  cp -rL "$jdk" "$bare/usr/lib/jvm/jdk"
+  ln -s /usr/lib/jvm/jdk/bin/{java,javac,jlink} "$bare/usr/local/bin"
 }
 
 # Runs a command as root in $bare. The arguments are those of env. If maven_directory is set, that directory of this
@@ -30,5 +35,5 @@ in_bare_root() {
     mount -t proc proc "$1/proc"
     mount --rbind /dev "$1/dev"
     [ -z "$maven_directory" ] || mount --bind "$maven_directory" "$1/root/.m2"
-    chroot "$@"' sh "$bare" env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@"
+    chroot "$@"' sh "$bare" env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$@"
 }

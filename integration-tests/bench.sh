@@ -24,7 +24,7 @@
 #
 # Prints a Markdown table to standard output, also after a timeout, and progress to standard error. The exit code is 1
 # if a part has failed with the current build, and 2 if the benchmark cannot start. The nodes get HELIOGRAPH_JAVA_OPTS.
-# Needs a JDK 17 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
+# Needs a JDK 25 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
 # given. The part "hook" also needs MariaDB and curl.
 set -uo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

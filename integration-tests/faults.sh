@@ -24,7 +24,7 @@
 # exit code is 0 if all checks passed. store-views counts the reads of a cluster's keys in a store: each must be complete,
 # not empty, and no older than the one before. None may show a master that was published and superseded while the store's
 # node was away. longest-unavailable is the longest time without an acknowledged write while a
-# majority was up and connected. Needs a JDK 17 or newer, and Maven unless --no-build is given.
+# majority was up and connected. Needs a JDK 25 or newer, and Maven unless --no-build is given.
 set -uo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 

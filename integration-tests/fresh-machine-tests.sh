@@ -74,7 +74,7 @@ trap 'rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
 . integration-tests/bare-root.sh
 
-create_bare_root --include=ca-certificates,default-jdk-headless
+create_bare_root --include=ca-certificates
 mvn -B -q --non-recursive dependency:copy "-Dartifact=org.apache.maven:apache-maven:$oldest_maven:tar.gz:bin" \
   "-DoutputDirectory=$work"
 tar -xzf "$work"/apache-maven-*.tar.gz -C "$bare/opt"

@@ -5,13 +5,13 @@
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, prometheus, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
-#         actionlint, npm, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
+#         actionlint, npm, gh, skopeo, docker-registry, mmdebstrap, build (Maven and basic tools, but no JDK),
 #         consul-template (or else Vault from conda-forge, whose agent embeds it),
 #         patroni, repmgr, etcd-3.5, haproxy-newest, mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL 9, promtool and
 # docker-registry from Debian into integration-tests/.servers, as well as etcd 3.5 and the newest HAProxy. MySQL 8,
-# etcd 3.4, CoreDNS, Kubernetes, actionlint and the newest JDK go there too, from conda-forge, and need micromamba. So
+# etcd 3.4, CoreDNS, Kubernetes and actionlint go there too, from conda-forge, and need micromamba. So
 # does Consul, if the mirror no longer has Debian 11. The others are Debian packages and need root, or sudo without a
 # password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1.
 # Starts no services. Removes no package.
@@ -32,7 +32,6 @@ mysql_suite=sid
 etcd_suite=trixie
 haproxy_suite=sid
 kubernetes_release=1.34
-jdk_release=25
 
 say() { printf '%s\n' "$*"; }
 
@@ -70,16 +69,6 @@ have_kubernetes() {
   [ -x "$server" ] && [ -x "${server%/*}/etcd" ] && [ -x "${server%/*}/kubectl" ]
 }
 
-have_newest_jdk() {
-  local jdk version
-  for jdk in /usr/lib/jvm/* "$servers/jdk/lib/jvm" ${JAVA_HOME:+"$JAVA_HOME"}; do
-    [ -x "$jdk/bin/javac" ] || continue
-    version="$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$jdk/release")"
-    [ "${version:-0}" -lt "$jdk_release" ] || return 0
-  done
-  return 1
-}
-
 is_installed() {
   case "$1" in
     zookeeper) [ -n "${ZOOKEEPER_CLASSPATH:-}" ] || [ -r /usr/share/java/zookeeper.jar ] ;;
@@ -99,7 +88,6 @@ is_installed() {
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
     mkdocs) has mkdocs && [[ "$(mkdocs build --help)" == *material* ]] ;; # the help lists the installed themes
     namespaces) has ip && has nft ;;
-    newest-jdk) have_newest_jdk ;;
     build) has javac && has mvn && has git && has curl && has bzip2 && has pgrep ;;
     packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep &&
       has rpmbuild ;;
@@ -381,13 +369,6 @@ fetch_mysqlbinlog() {
     ln -sf ../mysql-client/bin/{mysql,mysqlbinlog} "$servers/bin" || say "cannot download mysqlbinlog: see $log"
 }
 
-fetch_jdk() {
-  say "downloading JDK $jdk_release"
-  rm -rf "$servers/jdk"
-  micromamba create -q -y -p "$servers/jdk" -c conda-forge "openjdk=$jdk_release" >>"$log" 2>&1 ||
-    say "cannot download JDK $jdk_release: see $log"
-}
-
 # Takes programs that need no other package from conda-forge, and keeps no copy in the package cache.
 # $1: the name of the server; $2: its programs, separated by spaces; the other arguments are their packages.
 fetch_programs() {
@@ -407,7 +388,7 @@ fetch_programs() {
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer prometheus promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
-  consul-template actionlint npm gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-newest)
+  consul-template actionlint npm gh skopeo docker-registry mmdebstrap build patroni repmgr etcd-3.5 haproxy-newest)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -435,7 +416,6 @@ for name in "$@"; do
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
     kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;
     consul-template) fetch_programs "$name" vault vault ;; # neither Debian nor conda-forge has the program itself
-    newest-jdk) has_micromamba "$name" && fetch_jdk ;;
     etcd | coredns | actionlint) fetch_programs "$name" "$name" "$name" ;;
     mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;
     mariadb-backup) packages+=(mariadb-backup) ;;
@@ -447,7 +427,7 @@ for name in "$@"; do
     mkdocs) packages+=(mkdocs mkdocs-material) ;;
     cc) packages+=(gcc libc6-dev) ;;
     namespaces) packages+=(iproute2 nftables) ;;
-    build) packages+=(openjdk-17-jdk-headless maven git ca-certificates curl bzip2 procps) ;;
+    build) packages+=(maven git ca-certificates curl bzip2 procps) ;;
     packaging) packages+=(gnupg dpkg-dev binutils systemd procps rpm) ;;
     *) packages+=("$name") ;;
   esac

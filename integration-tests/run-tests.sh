@@ -15,7 +15,7 @@
 #   --no-install   do not install the servers that the suite lacks (install-servers.sh)
 #   --no-build     use the build of the last run
 #
-# Needs a JDK 17 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Prints the command that repeats each failure, and writes these
+# Needs a JDK 25 or newer (JAVA_HOME, or java on the PATH), Maven and bash. Prints the command that repeats each failure, and writes these
 # commands to integration-tests/target/logs/repeat. The last line reads "N passed, N failed, N skipped". The exit code is 0 if the build
 # succeeded, at least one test passed and none failed; 2 after a usage error; otherwise 1. With CI=true, a skipped test is a failure.
 set -uo pipefail

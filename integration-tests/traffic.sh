@@ -105,7 +105,7 @@
 #              in this order, and all of them by default
 #   --rows N   rows in sysbench's tables; the default of 1000000 is about 250 MB, and the large transaction changes a quarter of them
 #
-# Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
+# Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 25 or newer, and Maven unless --no-build is given. Several
 # runs can share a machine.
 set -uo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"

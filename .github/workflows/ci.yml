@@ -17,6 +17,10 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 25 }
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: integration-tests/install-servers.sh build
       # installs MySQL 8.4 from conda-forge
       - uses: mamba-org/setup-micromamba@v2
@@ -28,7 +32,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
-        with: { distribution: temurin, java-version: 17 }
+        with: { distribution: temurin, java-version: 25 }
       # macOS's own bash and tools come before those of Homebrew
       - run: PATH="/usr/bin:/bin:$PATH" ./deploy/quickstart.sh --check
       - run: |

@@ -8,7 +8,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [ha, raft, stores, interfaces, traffic, production, endurance, healing, dark, overload, upgrade, newest-jdk, current-servers, containers, fresh-clone, release]
+        part: [ha, raft, stores, interfaces, traffic, production, endurance, healing, dark, overload, upgrade, current-servers, containers, fresh-clone, release]
     runs-on: ubuntu-24.04
     # the servers and packages that the tests install are Debian's
     container: { image: "debian:12", options: --privileged --init }
@@ -23,8 +23,10 @@ jobs:
       - uses: actions/checkout@v4
         # the part upgrade builds an earlier commit
         with: { fetch-depth: 0 }
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 25 }
       - run: integration-tests/install-servers.sh build
-      # installs MySQL 8, the newest JDK and the Kubernetes API server from conda-forge
+      # installs MySQL 8 and the Kubernetes API server from conda-forge
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: .ci/nightly ${{ matrix.part }}

@@ -16,6 +16,8 @@ jobs:
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         with: { persist-credentials: false }
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 25 }
       - name: Build and sign
         run: .ci/release "$GITHUB_REF_NAME"
         env:

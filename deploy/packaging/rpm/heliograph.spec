@@ -15,7 +15,7 @@ License: Apache-2.0
 BuildArch: noarch
 # The helper for database hosts needs Perl, but a node does not.
 AutoReqProv: no
-Requires: (java-17-headless or java-21-headless or java-25-headless)
+Recommends: java-25-headless
 # curl for the hooks, and kill for "systemctl reload"
 Requires: bash /usr/bin/curl /usr/bin/kill
 Requires(pre): /usr/sbin/groupadd /usr/sbin/useradd

@@ -25,12 +25,10 @@ class SeedsTest {
                         throw new IllegalStateException("a bug");
                     }
                 }))
-                .hasMessage(
-                        """
+                .hasMessage("""
                         failed histories: 2
                         failed seed %d: java.lang.AssertionError: two masters
-                        failed seed %d: java.lang.IllegalStateException: a bug""",
-                        first + 3, first + 70)
+                        failed seed %d: java.lang.IllegalStateException: a bug""", first + 3, first + 70)
                 .cause()
                 .isSameAs(violation);
         assertThat(seen)

@@ -22,8 +22,7 @@ public final class ServerText {
      * Codes, then their kind, close to the servers' own words. Sources: "Server Error Message Reference" of MySQL,
      * "MariaDB Error Codes", and "PostgreSQL Error Codes".
      */
-    private static final Map<String, String> KINDS = parse(
-            """
+    private static final Map<String, String> KINDS = parse("""
             1021 1114 53100=Disk or table full
             1032=Can't find record
             1037 1041 53200=Out of memory

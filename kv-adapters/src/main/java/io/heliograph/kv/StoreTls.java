@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param serverName DNS name that is sent by SNI and expected in the server's certificate; null for the host of the URL
  * @param isVerified false to accept a certificate for any name
  */
-public record StoreTls(SSLContext context, X509TrustManager trust, @Nullable String serverName, boolean isVerified) {
+public record StoreTls(
+        SSLContext context,
+        X509TrustManager trust,
+        @Nullable String serverName,
+        boolean isVerified) {
 
     /** Leaves out context and trust, because they can refer to secrets. */
     @Override

@@ -1,35 +1,29 @@
 package io.heliograph.net;
 
-import com.google.common.base.Throwables;
 import java.lang.reflect.Field;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.net.spi.InetAddressResolver;
+import java.net.spi.InetAddressResolver.LookupPolicy;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The resolver behind {@link InetAddress} and its cache. Replacing it reaches every library, and leaves them the host
  * name for TLS. Nothing else does: the JDBC drivers and Java's HTTP client accept no resolver.
  *
- * <p>Java 17 lacks {@code InetAddressResolverProvider} (JEP 418), so this class sets a private field, and needs
- * {@code --add-opens java.base/java.net=ALL-UNNAMED}.
+ * <p>Java ignores an {@code InetAddressResolverProvider} if {@code jdk.net.hosts.file} is set. So this class sets a
+ * private field, and needs {@code --add-opens java.base/java.net=ALL-UNNAMED}.
  *
  * <p>Threads: any.
  */
 public final class JvmResolver implements NameLookup.Resolver {
 
-    private static final boolean IS_JAVA_17 = Runtime.version().feature() == 17;
-
     private final Field field;
-    private final Object original;
-    private final Method lookUp;
+    private final InetAddressResolver original;
 
-    /** From Java 18 on, the address families and their order. */
-    private final @Nullable Object policy;
+    /** The address families and their order. */
+    private final LookupPolicy policy;
 
     /**
      * Finds the current resolver, and changes nothing.
@@ -38,21 +32,11 @@ public final class JvmResolver implements NameLookup.Resolver {
      * @throws java.lang.reflect.InaccessibleObjectException without {@code --add-opens}
      */
     public JvmResolver() throws ReflectiveOperationException {
-        if (IS_JAVA_17) {
-            field = field("nameService");
-            original = field.get(null);
-            lookUp = field.getType().getMethod("lookupAllHostAddr", String.class);
-            lookUp.setAccessible(true);
-            policy = null;
-        } else {
-            field = field("resolver");
-            Method load = InetAddress.class.getDeclaredMethod("resolver");
-            load.setAccessible(true);
-            original = load.invoke(null);
-            Field platformPolicy = field("PLATFORM_LOOKUP_POLICY");
-            lookUp = field.getType().getMethod("lookupByName", String.class, platformPolicy.getType());
-            policy = platformPolicy.get(null);
-        }
+        field = field("resolver");
+        Method load = InetAddress.class.getDeclaredMethod("resolver");
+        load.setAccessible(true);
+        original = (InetAddressResolver) load.invoke(null);
+        policy = (LookupPolicy) field("PLATFORM_LOOKUP_POLICY").get(null);
     }
 
     private static Field field(String name) throws NoSuchFieldException {
@@ -64,35 +48,21 @@ public final class JvmResolver implements NameLookup.Resolver {
     /** Asks the original resolver, without the JVM's cache. */
     @Override
     public InetAddress[] resolve(String host) throws UnknownHostException {
-        try {
-            return IS_JAVA_17
-                    ? (InetAddress[]) lookUp.invoke(original, host)
-                    : ((Stream<?>) lookUp.invoke(original, host, policy))
-                            .map(InetAddress.class::cast)
-                            .toArray(InetAddress[]::new);
-        } catch (InvocationTargetException e) {
-            Throwables.throwIfInstanceOf(e.getTargetException(), UnknownHostException.class);
-            throw new IllegalStateException(e.getTargetException());
-        } catch (IllegalAccessException e) {
-            throw new IllegalStateException(e);
-        }
+        return original.lookupByName(host, policy).toArray(InetAddress[]::new);
     }
 
     /** From now on, this process resolves host names with {@code replacement}. Reverse lookups stay as they are. */
     public void replaceWith(NameLookup.Resolver replacement) throws IllegalAccessException {
-        InvocationHandler handler = (proxy, method, arguments) -> {
-            if (method.equals(lookUp)) {
-                InetAddress[] found = replacement.resolve((String) arguments[0]);
-                return IS_JAVA_17 ? found : Stream.of(found);
+        field.set(null, new InetAddressResolver() {
+            @Override
+            public Stream<InetAddress> lookupByName(String host, LookupPolicy unused) throws UnknownHostException {
+                return Stream.of(replacement.resolve(host));
             }
-            try {
-                method.setAccessible(true);
-                return method.invoke(original, arguments);
-            } catch (InvocationTargetException e) {
-                throw e.getTargetException();
+
+            @Override
+            public String lookupByAddress(byte[] address) throws UnknownHostException {
+                return original.lookupByAddress(address);
             }
-        };
-        Class<?> type = field.getType();
-        field.set(null, Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+        });
     }
 }

@@ -63,16 +63,13 @@ class HostileResponsesTest {
     }
 
     private StoreAdapter kubernetes(HttpHandler handler) throws IOException {
-        Path file = Files.writeString(
-                directory.resolve("kubeconfig"),
-                """
+        Path file = Files.writeString(directory.resolve("kubeconfig"), """
     apiVersion: v1
     kind: Config
     current-context: c
     clusters: [{ name: c, cluster: { server: "%s" } }]
     contexts: [{ name: c, context: { cluster: c } }]
-    """
-                        .formatted(serve(handler)));
+    """.formatted(serve(handler)));
         return KubernetesStoreAdapter.open(new KubernetesSettings(
                 "test", OWNER, new KubernetesSettings.Kubeconfig(file, null), "databases", 3306, false, TIMEOUT));
     }
@@ -139,8 +136,7 @@ class HostileResponsesTest {
                 .collect(Collectors.joining(","));
         return """
     {"metadata": {}, "items": [{"metadata": {"name": "a", "annotations": {"heliograph.io/keys": "{%s}"}}}]}
-    """
-                .formatted(keys);
+    """.formatted(keys);
     }
 
     @Test

@@ -154,8 +154,10 @@ public sealed interface Command {
      * @param next null stops monitoring
      */
     record ConfigureCluster(
-            String alias, HostPort master, @Nullable ClusterSettings expected, @Nullable ClusterSettings next)
-            implements Command {}
+            String alias,
+            HostPort master,
+            @Nullable ClusterSettings expected,
+            @Nullable ClusterSettings next) implements Command {}
 
     /**
      * Records the eligible servers of a monitored cluster, with their identities and positions.
@@ -386,7 +388,8 @@ public sealed interface Command {
     }
 
     /**
-     * Begins the maintenance of a replica that sends ACKs, unless too few others would be left. Those in maintenance do not count, nor those outside the semi-sync set of a lossless cluster.
+     * Begins the maintenance of a replica that sends ACKs, unless too few others would be left. Those in maintenance do
+     * not count, nor those outside the semi-sync set of a lossless cluster.
      *
      * @param others the other replicas that the proposer has seen send ACKs
      * @param requiredAcks for each commit
@@ -651,19 +654,18 @@ public sealed interface Command {
                         case SET_REPLICAS -> ((SetReplicas) command).alias();
                         case SET_KNOWN -> ((SetKnown) command).alias();
                         case VERIFY_MASTER -> ((VerifyMaster) command).alias();
-                        case SET_DETECTED_MASTER -> ((SetDetectedMaster) command)
-                                .command()
-                                .alias();
+                        case SET_DETECTED_MASTER ->
+                            ((SetDetectedMaster) command).command().alias();
                         case WITHDRAW_MASTER -> ((WithdrawMaster) command).alias();
                         case BEGIN_REPARENT -> ((BeginReparent) command).alias();
-                        case PROMOTE_MASTER -> ((PromoteMaster) command)
-                                .command()
-                                .alias();
+                        case PROMOTE_MASTER ->
+                            ((PromoteMaster) command).command().alias();
                         case ADVANCE_REPARENT -> ((AdvanceReparent) command).alias();
                         case SET_ROLE_STATE -> ((SetRoleState) command).alias();
-                        case STAMPED -> command.unwrapped() instanceof SetMaster publish
-                                ? publish.alias()
-                                : aliasOf(command.unwrapped()).orElse(null);
+                        case STAMPED ->
+                            command.unwrapped() instanceof SetMaster publish
+                                    ? publish.alias()
+                                    : aliasOf(command.unwrapped()).orElse(null);
                         default -> null;
                     });
         }

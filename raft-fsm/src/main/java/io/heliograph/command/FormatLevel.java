@@ -1,8 +1,8 @@
 package io.heliograph.command;
 
-import io.heliograph.command.failover.AddressRange;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
+import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.ServerState;
 import java.util.List;
@@ -46,14 +46,16 @@ public final class FormatLevel {
                     Map.entry("heliograph.log.Command.finish_migration", Command.FinishMigration.LEVEL),
                     Map.entry("heliograph.log.GroupState.is_migrating", Command.FinishMigration.LEVEL),
                     Map.entry("heliograph.log.Placement.admitted", AddressRange.LEVEL),
-Map.entry("heliograph.log.Placement.binlog_clients", AddressRange.LEVEL),
-Map.entry("heliograph.log.Command.begin_maintenance", Command.BeginMaintenance.LEVEL),
-Map.entry("heliograph.log.Refused.last_ack_sender", Command.BeginMaintenance.LEVEL),
-Map.entry("heliograph.log.Command.maintain_data_centre", Command.MaintainDataCentre.LEVEL),
-Map.entry("heliograph.log.GroupState.data_centre_maintenance", Command.MaintainDataCentre.LEVEL),
-Map.entry("heliograph.log.FailoverRestrictions.avoided_data_centres", Command.MaintainDataCentre.LEVEL),
-Map.entry("heliograph.log.GroupState.former_heads", FORMER_ALIASES),
-Map.entry("heliograph.log.Command.confirm_token", RESTORED),
+                    Map.entry("heliograph.log.Placement.binlog_clients", AddressRange.LEVEL),
+                    Map.entry("heliograph.log.Command.begin_maintenance", Command.BeginMaintenance.LEVEL),
+                    Map.entry("heliograph.log.Refused.last_ack_sender", Command.BeginMaintenance.LEVEL),
+                    Map.entry("heliograph.log.Command.maintain_data_centre", Command.MaintainDataCentre.LEVEL),
+                    Map.entry("heliograph.log.GroupState.data_centre_maintenance", Command.MaintainDataCentre.LEVEL),
+                    Map.entry(
+                            "heliograph.log.FailoverRestrictions.avoided_data_centres",
+                            Command.MaintainDataCentre.LEVEL),
+                    Map.entry("heliograph.log.GroupState.former_heads", FORMER_ALIASES),
+                    Map.entry("heliograph.log.Command.confirm_token", RESTORED),
                     Map.entry("heliograph.log.Command.verify_master", RESTORED),
                     Map.entry("heliograph.log.AccessTokens.suspension", RESTORED),
                     Map.entry("heliograph.log.GroupState.unverified_aliases", RESTORED)));

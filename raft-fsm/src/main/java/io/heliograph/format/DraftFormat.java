@@ -116,26 +116,37 @@ public enum DraftFormat {
     }
 
     private Message convertOwnFields(Message draft) {
-        if (draft instanceof CommandsProto.WithdrawMaster command) {
-            return command.toBuilder().setBlanksKeys(true).build();
-        } else if (draft instanceof CommandsProto.BeginReparent command) {
-            return command.toBuilder().setBlanksKeys(true).build();
-        } else if (draft instanceof ClusterSettings settings) {
-            return settings.toBuilder()
-                    .setPolicy(policy(settings.getPolicy(), settings.getServersList(), settings.getPlacement()))
-                    .build();
-        } else if (draft instanceof RegisteredCluster cluster) {
-            return cluster(cluster);
-        } else if (draft instanceof RoleState roles && isDraft(roles)) {
-            // not without a sign of the draft: level 1's servers would all become declared stopped
-            return roles(roles);
-        } else if (draft instanceof MeasuredLoss loss && isDraft(loss)) {
-            return loss.toBuilder()
-                    .setFinding(LossFinding.LOSS_FINDING_UNKNOWN)
-                    .setIsExact(false)
-                    .build();
+        switch (draft) {
+            case CommandsProto.WithdrawMaster command -> {
+                return command.toBuilder().setBlanksKeys(true).build();
+            }
+            case CommandsProto.BeginReparent command -> {
+                return command.toBuilder().setBlanksKeys(true).build();
+            }
+            case ClusterSettings settings -> {
+                return settings.toBuilder()
+                        .setPolicy(policy(settings.getPolicy(), settings.getServersList(), settings.getPlacement()))
+                        .build();
+            }
+            case RegisteredCluster cluster -> {
+                return cluster(cluster);
+            }
+            case RoleState roles
+            when isDraft(roles) -> {
+                // not without a sign of the draft: level 1's servers would all become declared stopped
+                return roles(roles);
+            }
+            case MeasuredLoss loss
+            when isDraft(loss) -> {
+                return loss.toBuilder()
+                        .setFinding(LossFinding.LOSS_FINDING_UNKNOWN)
+                        .setIsExact(false)
+                        .build();
+            }
+            default -> {
+                return draft;
+            }
         }
-        return draft;
     }
 
     private RegisteredCluster cluster(RegisteredCluster draft) {

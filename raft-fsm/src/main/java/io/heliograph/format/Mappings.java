@@ -114,9 +114,12 @@ final class Mappings {
         for (Class<?> subtype : type.getPermittedSubclasses()) {
             subtypes.put(subtype.getSimpleName(), subtype);
         }
-        Map<FieldDescriptor, Class<?>> matched =
-                match(type, subtypes, message.getFullName(), message.getFields(), field -> field.getMessageType()
-                        .getName());
+        Map<FieldDescriptor, Class<?>> matched = match(
+                type,
+                subtypes,
+                message.getFullName(),
+                message.getFields(),
+                field -> field.getMessageType().getName());
         for (Map.Entry<FieldDescriptor, Class<?>> each : matched.entrySet()) {
             Class<?> subtype = each.getValue();
             mapping.add(part(

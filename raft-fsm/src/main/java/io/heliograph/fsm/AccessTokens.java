@@ -16,7 +16,10 @@ import org.jspecify.annotations.Nullable;
  * @param revoked hashes of revoked tokens that may still be in the tokens file of a node
  * @param suspension null unless the group was restored
  */
-public record AccessTokens(Map<String, AccessToken> byName, Set<String> revoked, @Nullable TokenSuspension suspension) {
+public record AccessTokens(
+        Map<String, AccessToken> byName,
+        Set<String> revoked,
+        @Nullable TokenSuspension suspension) {
 
     static final int MAX = 1_000;
     static final AccessTokens NONE = new AccessTokens(Map.of(), Set.of(), null);

@@ -1,7 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.Command.DeclareCluster;
-import io.heliograph.command.FormatLevel;
 import static io.heliograph.fsm.Results.outOfService;
 import static io.heliograph.fsm.Results.rejectDuringSwitchover;
 import static io.heliograph.fsm.Results.unchanged;
@@ -9,10 +7,12 @@ import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.ConfigureCluster;
+import io.heliograph.command.Command.DeclareCluster;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
@@ -54,7 +54,9 @@ final class ClusterCommands {
     }
 
     static CommandResult declare(ReplicatedState now, DeclareCluster command) {
-        return isFormerAlias(now, command.alias()) ? new Refused.AliasInUse(command.alias()) : withoutKeys(now.clusters().declare(command.alias()));
+        return isFormerAlias(now, command.alias())
+                ? new Refused.AliasInUse(command.alias())
+                : withoutKeys(now.clusters().declare(command.alias()));
     }
 
     private static boolean isFormerAlias(ReplicatedState now, String alias) {
@@ -100,11 +102,14 @@ final class ClusterCommands {
         }
     }
 
-    private static RegisteredCluster configured(ReplicatedState now, RegisteredCluster cluster, ClusterSettings settings) {
-        return MaintenanceCommands.withAvoidedDataCentres(now, cluster.withMonitoring(monitoring(cluster, settings))
-                .withPolicy(settings.policy())
-                .withRoles(roles(cluster, settings))
-                .withRestrictions(cluster.restrictions().retaining(settings.servers())));
+    private static RegisteredCluster configured(
+            ReplicatedState now, RegisteredCluster cluster, ClusterSettings settings) {
+        return MaintenanceCommands.withAvoidedDataCentres(
+                now,
+                cluster.withMonitoring(monitoring(cluster, settings))
+                        .withPolicy(settings.policy())
+                        .withRoles(roles(cluster, settings))
+                        .withRestrictions(cluster.restrictions().retaining(settings.servers())));
     }
 
     /** Applies the settings, and keeps the eligibility and identity of the servers that stay. */
@@ -198,7 +203,10 @@ final class ClusterCommands {
         if (recipient.isPresent()) {
             return outOfService(cluster, recipient.get());
         }
-        if (now.clusters().named(command.to()).filter(other -> !other.alias().equals(command.from())).isPresent()) {
+        if (now.clusters()
+                .named(command.to())
+                .filter(other -> !other.alias().equals(command.from()))
+                .isPresent()) {
             return new Refused.AliasInUse(command.to());
         }
         Revision revision = Revision.of(now.epoch(), index);
@@ -241,7 +249,10 @@ final class ClusterCommands {
     private Done removeCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
         // its keys stay as they are from now on
         Done done = now.isBlank(cluster) ? publisher.republish(now, index, cluster) : withoutKeys(true);
-        now.clusters().formerAliases().headsOf(cluster.alias()).forEach(now.clusters().formerAliases()::remove);
+        now.clusters()
+                .formerAliases()
+                .headsOf(cluster.alias())
+                .forEach(now.clusters().formerAliases()::remove);
         now.clusters().remove(cluster.alias());
         pruneReplicaList(now, index, cluster);
         return done;

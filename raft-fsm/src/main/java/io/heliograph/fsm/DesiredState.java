@@ -115,7 +115,8 @@ public final class DesiredState {
      * new revision since. Call it before {@link #get}.
      */
     public Optional<Revision> inherited(String head) {
-        return Optional.ofNullable(inherited.get(head)).or(() -> clusters.publishedAt(head).map(cluster -> inherited.get(cluster.head())));
+        return Optional.ofNullable(inherited.get(head))
+                .or(() -> clusters.publishedAt(head).map(cluster -> inherited.get(cluster.head())));
     }
 
     /** Whether the group was restored from a snapshot, and keeps the masters that are newer in a store. */
@@ -178,7 +179,10 @@ public final class DesiredState {
 
     /** Returns the write set of this alias or former alias of a registered cluster. */
     public Optional<WriteSet> ofCluster(String alias) {
-        return clusters.get(alias).map(RegisteredCluster::head).or(() -> clusters.formerAliases().headOf(alias)).flatMap(this::get);
+        return clusters.get(alias)
+                .map(RegisteredCluster::head)
+                .or(() -> clusters.formerAliases().headOf(alias))
+                .flatMap(this::get);
     }
 
     /** Returns the write set with this head, even if it is a deletion. */

@@ -42,12 +42,14 @@ final class FailoverCommands {
             case REJOIN -> ServerCommands.rejoin(now, (Rejoin) command);
             case DECLARE_STOPPED -> ServerCommands.declareStopped(now, (DeclareStopped) command);
             case RELEASE_FAILOVERS -> reparents.release(now, (ReleaseFailovers) command);
-            case RECORD_LOSS -> withoutKeys(
-                    now.history().recordLoss((RecordLoss) command, Revision.of(now.epoch(), index)));
+            case RECORD_LOSS ->
+                withoutKeys(now.history().recordLoss((RecordLoss) command, Revision.of(now.epoch(), index)));
             case PAUSE -> reparents.pause(now, (Pause) command, by);
-            case BEGIN_MAINTENANCE -> MaintenanceCommands.refusal(now, (Command.BeginMaintenance) command)
-                    .orElseGet(() -> reparents.pause(now, ((Command.BeginMaintenance) command).pause(), by));
-            case MAINTAIN_DATA_CENTRE -> MaintenanceCommands.maintainDataCentre(now, (Command.MaintainDataCentre) command, by);
+            case BEGIN_MAINTENANCE ->
+                MaintenanceCommands.refusal(now, (Command.BeginMaintenance) command)
+                        .orElseGet(() -> reparents.pause(now, ((Command.BeginMaintenance) command).pause(), by));
+            case MAINTAIN_DATA_CENTRE ->
+                MaintenanceCommands.maintainDataCentre(now, (Command.MaintainDataCentre) command, by);
             default -> throw new IllegalArgumentException(command.type() + " is no command of the failover");
         };
     }

@@ -10,7 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * The earlier aliases of renamed clusters. Their keys follow the master until the operator deletes them, and no other cluster can have them meanwhile.
+ * The earlier aliases of renamed clusters. Their keys follow the master until the operator deletes them, and no other
+ * cluster can have them meanwhile.
  *
  * <p>Threads: written by the state machine's thread only, read by any.
  */
@@ -34,7 +35,9 @@ public final class FormerAliases {
 
     /** Returns the alias of the cluster whose master the keys with this head follow. */
     Optional<String> followedBy(String head) {
-        return Optional.ofNullable(byFormerAlias.get(DesiredState.aliasIn(head))).filter(keys -> keys.head.equals(head)).map(Keys::alias);
+        return Optional.ofNullable(byFormerAlias.get(DesiredState.aliasIn(head)))
+                .filter(keys -> keys.head.equals(head))
+                .map(Keys::alias);
     }
 
     /** Returns the head keys of a cluster's former aliases, sorted. */

@@ -22,8 +22,10 @@ final class MaintenanceCommands {
                 .get(command.pause().alias())
                 .filter(cluster -> !cluster.isInMaintenance(server, time)
                         && command.others().stream()
-                                        .filter(other -> cluster.servers().contains(other) && !cluster.isInMaintenance(other, time))
-                                        .filter(other -> !cluster.policy().isLossless() || cluster.roles().of(other).isInSemiSyncSet())
+                                        .filter(other -> cluster.servers().contains(other)
+                                                && !cluster.isInMaintenance(other, time))
+                                        .filter(other -> !cluster.policy().isLossless()
+                                                || cluster.roles().of(other).isInSemiSyncSet())
                                         .count()
                                 < command.requiredAcks())
                 .map(cluster -> new Refused.LastAckSender(server));

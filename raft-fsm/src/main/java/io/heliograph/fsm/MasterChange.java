@@ -50,10 +50,10 @@ public record MasterChange(
         return switch (kind) {
             case PUBLISHED, DETECTED -> new LossOutcome.Unknown(LossOutcome.Cause.OTHER_TOOL);
             case SWITCHOVER -> new LossOutcome.Kept(true);
-            case FAILOVER -> timeline.isEmpty()
-                            || Step.first(Step.Type.DATA_LOSS, timeline).isPresent()
-                    ? new LossOutcome.Unknown(LossOutcome.Cause.NOT_RECORDED)
-                    : new LossOutcome.Kept(false);
+            case FAILOVER ->
+                timeline.isEmpty() || Step.first(Step.Type.DATA_LOSS, timeline).isPresent()
+                        ? new LossOutcome.Unknown(LossOutcome.Cause.NOT_RECORDED)
+                        : new LossOutcome.Kept(false);
         };
     }
 
@@ -66,7 +66,19 @@ public record MasterChange(
     }
 
     MasterChange withAlias(String next) {
-        return new MasterChange(next, kind, from, to, reason, revision, decidedAt, by, timeline, loss, lossRevision, outcomeAtPromotionOrNull);
+        return new MasterChange(
+                next,
+                kind,
+                from,
+                to,
+                reason,
+                revision,
+                decidedAt,
+                by,
+                timeline,
+                loss,
+                lossRevision,
+                outcomeAtPromotionOrNull);
     }
 
     MasterChange with(LossOutcome outcome) {

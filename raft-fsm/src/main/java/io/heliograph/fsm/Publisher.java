@@ -1,12 +1,12 @@
 package io.heliograph.fsm;
 
-import io.heliograph.kv.Entry;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.FailoverRestrictions;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.ServerState.Displacement;
 import io.heliograph.fsm.CommandResult.Done;
+import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
@@ -211,7 +211,8 @@ final class Publisher {
         changed.addAll(now.desired().put(set));
         for (String former : now.clusters().formerAliases().headsOf(cluster.alias())) {
             List<Entry> entries = set.entries().stream()
-                    .map(entry -> new Entry(former + entry.key().substring(set.head().length()), entry.value()))
+                    .map(entry ->
+                            new Entry(former + entry.key().substring(set.head().length()), entry.value()))
                     .toList();
             changed.addAll(now.desired().put(new WriteSet(set.revision(), set.decidedAt(), set.action(), entries)));
         }

@@ -156,7 +156,9 @@ public record RegisteredCluster(
 
     /** Whether a server is in a data centre that is in maintenance. */
     public boolean isAvoided(HostPort server) {
-        return dataCentreOf(server).filter(restrictions.avoidedDataCentres()::contains).isPresent();
+        return dataCentreOf(server)
+                .filter(restrictions.avoidedDataCentres()::contains)
+                .isPresent();
     }
 
     RegisteredCluster withRevision(Revision next) {

@@ -52,17 +52,17 @@ final class ReparentCommands {
             return switchover.get();
         }
         Reparent reparent = command.reparent();
-        boolean isAllowed =
-                switch (reparent.kind()) {
-                    case SWITCHOVER, FORCED_SWITCHOVER -> !known.get().isDemoting();
-                    case MANUAL_FAILOVER, FORCED_FAILOVER -> true;
-                    case AUTOMATIC_FAILOVER -> known.get().policy().isAutomatic()
-                            && (!known.get().isDemoting()
-                                    || (command.limit() != null
-                                            && reparentOf(known.get()).has(Fact.REPROMOTION)))
-                            && now.pausedUntil(known.get()) <= command.decidedAt()
-                            && !isRestricted(known.get(), reparent, false, command.decidedAt());
-                };
+        boolean isAllowed = switch (reparent.kind()) {
+            case SWITCHOVER, FORCED_SWITCHOVER -> !known.get().isDemoting();
+            case MANUAL_FAILOVER, FORCED_FAILOVER -> true;
+            case AUTOMATIC_FAILOVER ->
+                known.get().policy().isAutomatic()
+                        && (!known.get().isDemoting()
+                                || (command.limit() != null
+                                        && reparentOf(known.get()).has(Fact.REPROMOTION)))
+                        && now.pausedUntil(known.get()) <= command.decidedAt()
+                        && !isRestricted(known.get(), reparent, false, command.decidedAt());
+        };
         // a hook acts on the old master's address, which a caller who may only publish can have chosen
         boolean isOfMonitoredMaster = known.get().servers().contains(reparent.from());
         FailoverLimit limit = command.limit();
@@ -311,7 +311,9 @@ final class ReparentCommands {
                 .map(cluster -> cluster.restrictions().pausedUntil(command.server()))
                 .orElse(0L);
         CommandResult result = ClusterCommands.updateMonitored(
-                now, command.alias(), cluster -> (isStoppedBy(command, cluster) ? stopped(cluster, command) : cluster)
+                now,
+                command.alias(),
+                cluster -> (isStoppedBy(command, cluster) ? stopped(cluster, command) : cluster)
                         .withRestrictions(cluster.restrictions().with(pause, command.decidedAt())));
         return result instanceof CommandResult.Done done && endsNothing(command, until)
                 ? new CommandResult.Done(done.revision(), false, List.of())

@@ -1,10 +1,10 @@
 package io.heliograph.fsm;
 
-import java.util.Map;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
+import java.util.Map;
 
 /**
  * State that is identical on every node that applied the same commands.

@@ -115,8 +115,10 @@ final class ServerCommands {
                 : ClusterCommands.updateMonitored(
                         now,
                         command.alias(),
-                        cluster -> cluster.withRoles(cluster.roles().with(server, its -> its.with(Verdict.CONSISTENT)
-                                .rejoining())));
+                        cluster -> cluster.withRoles(cluster.roles()
+                                .with(
+                                        server,
+                                        its -> its.with(Verdict.CONSISTENT).rejoining())));
     }
 
     static CommandResult declareStopped(ReplicatedState now, DeclareStopped command) {

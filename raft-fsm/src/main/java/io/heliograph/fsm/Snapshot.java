@@ -48,7 +48,9 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             List<String> replicaLists,
             List<LatestWrites.LatestWrite> latestWrites,
             long droppedStamp,
-            List<String> unverifiedAliases, Map<String, String> formerHeads, Map<String, Pause> dataCentreMaintenance) {
+            List<String> unverifiedAliases,
+            Map<String, String> formerHeads,
+            Map<String, Pause> dataCentreMaintenance) {
         static GroupState of(
                 String name,
                 ReplicatedState state,
@@ -75,7 +77,9 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     List.copyOf(state.desired().replicaLists),
                     latestWrites,
                     state.latestWrites().droppedStamp(),
-                    state.clusters().unverified(), state.clusters().formerAliases().byHead(), state.dataCentreMaintenance());
+                    state.clusters().unverified(),
+                    state.clusters().formerAliases().byHead(),
+                    state.dataCentreMaintenance());
         }
     }
 

@@ -207,7 +207,10 @@ public final class StateMachine {
                     REJOIN,
                     DECLARE_STOPPED,
                     RELEASE_FAILOVERS,
-                    RECORD_LOSS, BEGIN_MAINTENANCE, MAINTAIN_DATA_CENTRE, PAUSE -> failovers.decide(now, index, command, by);
+                    RECORD_LOSS,
+                    BEGIN_MAINTENANCE,
+                    MAINTAIN_DATA_CENTRE,
+                    PAUSE -> failovers.decide(now, index, command, by);
             case SUBMIT_MASTERS -> masters.submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> clusters.remove(now, index, (RemoveCluster) command);
             case PUT_ENTRY -> keys.putEntry(now, index, (PutEntry) command);

@@ -12,7 +12,10 @@ import org.jspecify.annotations.Nullable;
  * @param former null for the cluster's first master
  * @param rejected the latest rejection since the last accepted publish or acknowledgement; null for none
  */
-public record Tenure(Revision since, @Nullable FormerMaster former, @Nullable RejectedPublish rejected) {
+public record Tenure(
+        Revision since,
+        @Nullable FormerMaster former,
+        @Nullable RejectedPublish rejected) {
 
     /** Of a cluster that is not in the log. */
     public static final Tenure NONE = new Tenure(Revision.NONE, null, null);

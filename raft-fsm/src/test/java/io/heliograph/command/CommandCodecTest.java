@@ -139,12 +139,11 @@ class CommandCodecTest {
         }
         message.getAllFields().forEach((field, value) -> {
             Object first = field.isRepeated() ? message.getRepeatedField(field, 0) : value;
-            List<?> replacements =
-                    switch (field.getJavaType()) {
-                        case MESSAGE -> newerVariants((Message) first);
-                        case ENUM -> List.of(field.getEnumType().findValueByNumberCreatingIfUnknown(999));
-                        default -> List.of();
-                    };
+            List<?> replacements = switch (field.getJavaType()) {
+                case MESSAGE -> newerVariants((Message) first);
+                case ENUM -> List.of(field.getEnumType().findValueByNumberCreatingIfUnknown(999));
+                default -> List.of();
+            };
             replacements.forEach(each -> variants.add(message.toBuilder()
                     .setField(field, field.isRepeated() ? List.of(each) : each)
                     .build()));

@@ -221,7 +221,8 @@ final class Commands {
                 "orders", 1_099_511_627_778L, "mysql/replicas", List.of(IPV4.address(), IPV6.address())));
         examples.add(new Command.ConfirmToken("alice", List.of("sha256$c2FsdA$aGFzaA")));
         examples.add(new Command.VerifyMaster("orders", 1_099_511_627_778L));
-        examples.add(new Command.BeginMaintenance(new Pause("orders", IPV4.address(), 2, 1, "patch"), List.of(IPV6.address()), 1));
+        examples.add(new Command.BeginMaintenance(
+                new Pause("orders", IPV4.address(), 2, 1, "patch"), List.of(IPV6.address()), 1));
         examples.add(new Command.MaintainDataCentre("dc1", 2, 1, "power"));
         return examples;
     }
@@ -454,9 +455,11 @@ final class Commands {
         return Map.of(
                 Command.BeginMaintenance.class,
                 Combinators.combine(names(), Arbitraries.longs(), Arbitraries.integers())
-                        .as((alias, time, acks) -> new Command.BeginMaintenance(new Pause(alias, IPV4.address(), time, time, ""), List.of(IPV6.address()), acks)),
+                        .as((alias, time, acks) -> new Command.BeginMaintenance(
+                                new Pause(alias, IPV4.address(), time, time, ""), List.of(IPV6.address()), acks)),
                 Command.MaintainDataCentre.class,
-                Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs(), text().ofMaxLength(20)).as(Command.MaintainDataCentre::new),
+                Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs(), text().ofMaxLength(20))
+                        .as(Command.MaintainDataCentre::new),
                 CreateToken.class,
                 Combinators.combine(text().ofMaxLength(20), texts, Arbitraries.longs())
                         .as((text, clusters, time) ->

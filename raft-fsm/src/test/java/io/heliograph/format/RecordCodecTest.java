@@ -1,9 +1,9 @@
 package io.heliograph.format;
 
-import io.heliograph.command.failover.AddressRange;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.LossFinding;
 import io.heliograph.net.HostPort;
 import java.util.HexFormat;
@@ -15,7 +15,12 @@ import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {
 
-    private record Placement(Map<String, String> dataCentres, List<String> preferred, boolean isSameDcOnly, List<AddressRange> admitted, List<String> binlogClients) {}
+    private record Placement(
+            Map<String, String> dataCentres,
+            List<String> preferred,
+            boolean isSameDcOnly,
+            List<AddressRange> admitted,
+            List<String> binlogClients) {}
 
     private static final RecordCodec<Placement> PLACEMENT =
             RecordCodec.exact(Placement.class, ModelProto.Placement.getDefaultInstance());

@@ -35,8 +35,7 @@ class RecordedLogsTest {
 
     private static final Path LOGS = Path.of("src", "test", "resources", "recorded-logs");
 
-    private static final String WHAT_TO_DO =
-            """
+    private static final String WHAT_TO_DO = """
         Nodes with this build and nodes with an earlier one would diverge during a rolling upgrade.
         Do not record the log again. Let the proposer decide, or make the change depend on the next format level.
         See docs/design/development.md#change-a-format.

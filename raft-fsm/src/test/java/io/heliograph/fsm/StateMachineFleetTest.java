@@ -1,6 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.kv.WriteSet;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
@@ -10,6 +9,7 @@ import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Placement;
+import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Map;
@@ -29,8 +29,15 @@ class StateMachineFleetTest {
         m.done(new Command.RaiseLevel(FormatLevel.FORMER_ALIASES));
         m.register("orders", "db1:3306");
         m.done(new Command.MaintainDataCentre("dc2", 5_000, 1_000, "power"));
-        Placement placement = new Placement(Map.of(DB1, "dc1", DB2, "dc2"), List.of(), false, List.of(AddressRange.parse("10.1.8.0/28:3306@dc1")), List.of("backup@%"));
-        m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3), FailoverPolicy.NONE, placement)));
+        Placement placement = new Placement(
+                Map.of(DB1, "dc1", DB2, "dc2"),
+                List.of(),
+                false,
+                List.of(AddressRange.parse("10.1.8.0/28:3306@dc1")),
+                List.of("backup@%"));
+        m.done(m.configure(
+                "orders",
+                new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3), FailoverPolicy.NONE, placement)));
 
         // each proposer has seen the other replica send ACKs
         m.done(maintenance(DB2, DB3, 1_000));
@@ -48,7 +55,13 @@ class StateMachineFleetTest {
         assertThat(sales().isAvoided(DB2)).isFalse();
 
         m.done(new Command.DeleteCluster("sales"));
-        assertThat(m.machine.state().desired().get(Machine.PREFIX + "/orders").orElseThrow().action()).isEqualTo(WriteSet.Action.DELETE);
+        assertThat(m.machine
+                        .state()
+                        .desired()
+                        .get(Machine.PREFIX + "/orders")
+                        .orElseThrow()
+                        .action())
+                .isEqualTo(WriteSet.Action.DELETE);
     }
 
     @Test
@@ -62,7 +75,8 @@ class StateMachineFleetTest {
     }
 
     private static Command maintenance(HostPort server, HostPort other, long time) {
-        return new Command.BeginMaintenance(new Command.Pause("orders", server, time + 1_000, time, ""), List.of(other), 1);
+        return new Command.BeginMaintenance(
+                new Command.Pause("orders", server, time + 1_000, time, ""), List.of(other), 1);
     }
 
     private RegisteredCluster sales() {

@@ -249,8 +249,11 @@ class StateMachinePropertiesTest {
 
     private static Map<String, String> desired(Machine m) {
         Map<String, String> desired = new TreeMap<>();
-        m.machine.state().desired().below("").forEach(set -> set.entries()
-                .forEach(entry -> desired.put(entry.key(), entry.value())));
+        m.machine
+                .state()
+                .desired()
+                .below("")
+                .forEach(set -> set.entries().forEach(entry -> desired.put(entry.key(), entry.value())));
         return desired;
     }
 }

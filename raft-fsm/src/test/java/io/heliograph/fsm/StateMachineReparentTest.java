@@ -522,8 +522,9 @@ class StateMachineReparentTest {
         m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, Machine.RESTORE_ADMIN, List.of()));
 
         assertThat(reparent()).isNull();
-        assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, its -> its.inSemiSyncSet(true)
-                .withVerified(false)));
+        assertThat(cluster().roles())
+                .isEqualTo(
+                        RoleState.NONE.with(DB1, its -> its.inSemiSyncSet(true).withVerified(false)));
         m.done(new Pause("", null, 60_000, 1, ""));
         assertThat(m.machine.state().pausedUntil())
                 .as("another pause does not replace it")
@@ -889,8 +890,9 @@ class StateMachineReparentTest {
         runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
         HostPort old = cluster().reparentOrNull().from();
         m.done(new Command.SetRoleState(
-                "orders", cluster().revision().value(), cluster().roles().with(old, its -> its.rejoining()
-                        .with(new ServerState.NoLossProof.Refuted(false)))));
+                "orders",
+                cluster().revision().value(),
+                cluster().roles().with(old, its -> its.rejoining().with(new ServerState.NoLossProof.Refuted(false)))));
 
         m.done(new Command.AbortReparent("orders", null, 1, 0));
         m.done(new Command.Acknowledge("orders", old));

@@ -1,9 +1,5 @@
 package io.heliograph.daemon;
 
-import io.heliograph.daemon.admin.Pauses;
-import io.heliograph.daemon.admin.NameCheck;
-import io.heliograph.daemon.admin.ClusterSetup;
-import io.heliograph.daemon.admin.ReplicaDiscovery;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
@@ -36,6 +32,10 @@ import io.heliograph.core.masters.PeriodicTask;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.core.stores.StoreManager;
+import io.heliograph.daemon.admin.ClusterSetup;
+import io.heliograph.daemon.admin.NameCheck;
+import io.heliograph.daemon.admin.Pauses;
+import io.heliograph.daemon.admin.ReplicaDiscovery;
 import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.HttpApi;
 import io.heliograph.daemon.http.server.ApiServer;
@@ -296,8 +296,10 @@ public final class Daemon implements AutoCloseable {
 
     /** What this node must reach to deliver a new master. */
     private static List<String> hosts(StoreManager stores, ReplicatedLog log) {
-        return Stream.concat(stores.hosts().stream(), log.members().stream().map(member -> HostPort.parse(member.raft())
-                        .host()))
+        return Stream.concat(
+                        stores.hosts().stream(),
+                        log.members().stream()
+                                .map(member -> HostPort.parse(member.raft()).host()))
                 .toList();
     }
 
@@ -492,11 +494,13 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static void registerMetrics(LocalNode node, LiveController controller, Metrics metrics) {
-        metrics.watchTopology(controller::statuses, alias -> node.state()
-                .clusters()
-                .get(alias)
-                .filter(cluster -> cluster.policy().isAutomatic())
-                .isPresent());
+        metrics.watchTopology(
+                controller::statuses,
+                alias -> node.state()
+                        .clusters()
+                        .get(alias)
+                        .filter(cluster -> cluster.policy().isAutomatic())
+                        .isPresent());
         metrics.watchLags(() -> controller.lags(controller.statuses().keySet()));
         metrics.watchLog(LogOutput.ofProcess());
         metrics.watchRaft(node.log()::status);

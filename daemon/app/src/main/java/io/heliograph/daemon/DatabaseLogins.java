@@ -115,13 +115,15 @@ final class DatabaseLogins {
 
     /** See {@link DatabaseLoginProblems#unencrypted}. */
     Stream<UnencryptedSecret> unencrypted(Map<Monitoring.Kind, DatabaseProbe> probes) {
-        return probes.entrySet().stream().flatMap(each -> Stream.ofNullable(
-                        settings.logins().get(each.getKey()))
-                .flatMap(files -> DatabaseLoginProblems.unencrypted(
-                        each.getKey(),
-                        files,
-                        named(each.getKey(), each.getValue().lastLogins().unencrypted()))
-                        .stream()));
+        return probes.entrySet().stream()
+                .flatMap(each -> Stream.ofNullable(settings.logins().get(each.getKey()))
+                        .flatMap(files -> DatabaseLoginProblems.unencrypted(
+                                each.getKey(),
+                                files,
+                                named(
+                                        each.getKey(),
+                                        each.getValue().lastLogins().unencrypted()))
+                                .stream()));
     }
 
     /** See {@link DatabaseLoginProblems#blocked}. */
@@ -209,10 +211,7 @@ final class DatabaseLogins {
             return null;
         }
         UserLogin login = userOfCluster.apply(alias);
-        return new DatabaseLogin(
-                login.user(),
-                password(login),
-context,                files.trustServerKeys());
+        return new DatabaseLogin(login.user(), password(login), context, files.trustServerKeys());
     }
 
     /** The users for MySQL and MariaDB that {@code topology.clusters} overrides for this cluster. */

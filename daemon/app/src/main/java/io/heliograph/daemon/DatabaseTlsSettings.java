@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  * @param encryption null if it is not set
  * @param own the node's certificate, which needs a CA; null for none
  */
-public record DatabaseTlsSettings(@Nullable DatabaseEncryption encryption, @Nullable Path ca, @Nullable TlsFiles own) {
+public record DatabaseTlsSettings(
+        @Nullable DatabaseEncryption encryption,
+        @Nullable Path ca,
+        @Nullable TlsFiles own) {
 
     /**
      * @return null for connections without TLS

@@ -86,8 +86,7 @@ class ArchitectureTest {
     };
 
     /** Each package, and exactly the packages that it uses. An indented line continues the previous one. */
-    private static final String DEPENDENCIES =
-            """
+    private static final String DEPENDENCIES = """
             kv:
             kv.consul: kv net
             kv.etcd: kv

@@ -125,18 +125,20 @@ public final class Bench implements AutoCloseable {
                 case "hook" -> runs.put(part, () -> HookBench.measure(report));
                 case "bulk" -> runs.put(part, () -> BulkBench.measure(report, Math.min(most, MASS)));
                 case "growth" -> runs.put(part, () -> measureGrowth(report, most));
-                case "detected", "monitoring" -> runs.put(
-                        "monitored", () -> measureMonitored(report, Math.min(most, MASS), parts));
+                case "detected", "monitoring" ->
+                    runs.put("monitored", () -> measureMonitored(report, Math.min(most, MASS), parts));
                 case "work" -> runs.put(part, () -> measureWork(report));
-                case "failovers" -> IntStream.of(MASS / 10, MASS)
-                        .map(fleet)
-                        .forEach(count -> runs.put(
-                                part + "-" + count,
-                                () -> FailoverBench.measure(report, count, FailoverBench.Fault.DEAD_MASTERS)));
-                case "dark" -> runs.put(
-                        part,
-                        () -> FailoverBench.measure(
-                                report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
+                case "failovers" ->
+                    IntStream.of(MASS / 10, MASS)
+                            .map(fleet)
+                            .forEach(count -> runs.put(
+                                    part + "-" + count,
+                                    () -> FailoverBench.measure(report, count, FailoverBench.Fault.DEAD_MASTERS)));
+                case "dark" ->
+                    runs.put(
+                            part,
+                            () -> FailoverBench.measure(
+                                    report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
                 case "capacity" -> runs.put(part, () -> measureCapacity(report, most));
                 case "etcd" -> runs.put(part, () -> measureEtcd(report, counts[0], publishes));
                 case "kubernetes" -> runs.put(part, () -> measureKubernetes(report, counts[0], publishes));
@@ -282,8 +284,10 @@ public final class Bench implements AutoCloseable {
     }
 
     private static void awaitDelivered(Collection<HeliographNode> nodes) {
-        Awaitility.await().atMost(TIMEOUT).pollInterval(POLL).until(() -> nodes.stream()
-                .allMatch(Bench::isDelivered));
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .pollInterval(POLL)
+                .until(() -> nodes.stream().allMatch(Bench::isDelivered));
     }
 
     private static boolean isDelivered(HeliographNode node) {
@@ -527,9 +531,12 @@ public final class Bench implements AutoCloseable {
     private void measureCallers(int callers, int count) {
         progress(callers + " callers, " + count + " publishes each");
         HeliographNode leader = leader();
-        double ours = secondsPerCall(callers, count, (caller, master) -> leader.put(
-                        "/v1/clusters/" + alias(caller) + "/master?wait=all", Map.of("master", master))
-                .orThrow());
+        double ours = secondsPerCall(
+                callers,
+                count,
+                (caller, master) -> leader.put(
+                                "/v1/clusters/" + alias(caller) + "/master?wait=all", Map.of("master", master))
+                        .orThrow());
         List<RawConsul> all = rawClients(Writes.KEYS);
         double raw = secondsPerCall(
                 callers,
@@ -565,10 +572,11 @@ public final class Bench implements AutoCloseable {
         long started = System.nanoTime();
         follower.launch();
         follower.awaitLive();
-        Awaitility.await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(() -> follower.get("/v1/node")
-                .orThrow()
-                .path("delivering")
-                .asBoolean());
+        Awaitility.await()
+                .atMost(TIMEOUT)
+                .pollInterval(Duration.ofMillis(5))
+                .until(() ->
+                        follower.get("/v1/node").orThrow().path("delivering").asBoolean());
         double untilDelivering = seconds(started);
         awaitDelivered(List.of(follower));
         double total = seconds(started);

@@ -131,15 +131,17 @@ final class FakeServerHost {
                 server(cluster, 1).stop();
                 List.copyOf(channels.get(server(cluster, 1))).forEach(Channel::close);
             }
-            case DARKEN -> IntStream.rangeClosed(1, 3)
-                    .filter(number -> FakeDatabases.dataCentre(cluster, number).equals(dataCentre))
-                    .forEach(number -> server(cluster, number).darken());
+            case DARKEN ->
+                IntStream.rangeClosed(1, 3)
+                        .filter(number ->
+                                FakeDatabases.dataCentre(cluster, number).equals(dataCentre))
+                        .forEach(number -> server(cluster, number).darken());
             case PROMOTE -> {
                 server(cluster, 2).promote();
                 server(cluster, 3).changeSource(server(cluster, 2));
             }
-            case STOP_REPLICATION, START_REPLICATION -> server(cluster, 3)
-                    .setReplicating(order == Order.START_REPLICATION);
+            case STOP_REPLICATION, START_REPLICATION ->
+                server(cluster, 3).setReplicating(order == Order.START_REPLICATION);
             case COUNT_SEMI_SYNC_MASTERS -> {
                 return server(cluster, 1).waitsForAcks() ? "1" : "0";
             }
@@ -237,10 +239,12 @@ final class FakeServerHost {
             packet(out, count -> count.writeByte(columns.size()));
             for (String name : columns) {
                 // catalogue, schema, table and original table; name; original name; fixed-length fields
-                packet(out, column -> text(text(column, "def").writeZero(3), name)
-                        .writeByte(0)
-                        .writeByte(12)
-                        .writeZero(12));
+                packet(
+                        out,
+                        column -> text(text(column, "def").writeZero(3), name)
+                                .writeByte(0)
+                                .writeByte(12)
+                                .writeZero(12));
             }
             packet(out, Session::end);
             if (!row.isEmpty()) {

@@ -175,11 +175,13 @@ final class MonitoringBench implements AutoCloseable {
     void measureWork() throws Exception {
         countWork("one set-up of automatic failover", () -> apply(true));
         for (int candidate : new int[] {2, 1}) {
-            countWork(candidate == 2 ? "one switchover, with its preflight checks" : "… and back", () -> bench.leader()
-                    .post(
-                            "/v1/clusters/" + Bench.alias(0) + "/switchover",
-                            Map.of("candidate", FakeDatabases.address(0, candidate)))
-                    .orThrow());
+            countWork(
+                    candidate == 2 ? "one switchover, with its preflight checks" : "… and back",
+                    () -> bench.leader()
+                            .post(
+                                    "/v1/clusters/" + Bench.alias(0) + "/switchover",
+                                    Map.of("candidate", FakeDatabases.address(0, candidate)))
+                            .orThrow());
         }
         countWork("one automatic failover", () -> {
             databases.order(Order.STOP_MASTER, 0, 1);

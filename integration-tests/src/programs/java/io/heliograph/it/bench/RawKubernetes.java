@@ -25,8 +25,7 @@ import java.util.stream.Stream;
 final class RawKubernetes implements StoreBench.Store {
     private static final int PARALLEL_WRITES = 16;
     private static final Pattern VERSION = Pattern.compile("\"resourceVersion\":\"(\\d+)\"");
-    private static final String SLICE =
-            """
+    private static final String SLICE = """
             {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"raw-%s"},"addressType":"IPv4",
              "endpoints":[{"addresses":["192.0.2.1"]}],"ports":[{"name":"sql","port":%d}]}""";
 

@@ -132,11 +132,13 @@ final class SecureGroup implements AutoCloseable {
 
     /** Does nothing if the node leads already. */
     void transferLeadership(Node to) {
-        await(to.id() + " as the leader", () -> send(to, "POST", "/v1/leader", Map.of("to", to.id()))
-                .orThrow()
-                .path("leader")
-                .asText()
-                .equals(to.id()));
+        await(
+                to.id() + " as the leader",
+                () -> send(to, "POST", "/v1/leader", Map.of("to", to.id()))
+                        .orThrow()
+                        .path("leader")
+                        .asText()
+                        .equals(to.id()));
     }
 
     JsonNode get(Node node, String path) throws IOException, InterruptedException {

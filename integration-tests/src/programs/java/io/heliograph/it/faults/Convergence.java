@@ -37,9 +37,11 @@ final class Convergence {
     void awaitConvergence() throws InterruptedException {
         awaitSameIndex();
         for (FaultNode node : running()) {
-            boolean served = within(TIMEOUT, () -> requests.put(node, "faults/final/" + node + "-" + System.nanoTime())
-                    .join()
-                    .isCommitted());
+            boolean served = within(
+                    TIMEOUT,
+                    () -> requests.put(node, "faults/final/" + node + "-" + System.nanoTime())
+                            .join()
+                            .isCommitted());
             if (!served) {
                 findings.add(Violation.other("no write through " + node + " was committed within " + TIMEOUT.toSeconds()
                         + " s after all faults ended"));

@@ -14,8 +14,7 @@ import java.util.stream.Collectors;
  * <p>Node number n is 10.77.n.2 and reaches the others, and the clients, through 10.77.n.1.
  */
 final class NamespaceNetwork implements Network {
-    private static final String RULES =
-            """
+    private static final String RULES = """
             table ip faults {
               set cut { type ipv4_addr . ipv4_addr; }
               chain forward {

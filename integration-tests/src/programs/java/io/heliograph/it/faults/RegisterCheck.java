@@ -134,19 +134,16 @@ final class RegisterCheck {
         Operation operation = operations.get(number);
         boolean isLate = operation.generation() > 0 && operation.generation() <= at.generation();
         boolean isOther = operation.expected() != null && !operation.expected().equals(at.master());
-        boolean isAccepted =
-                switch (operation.kind()) {
-                    case ADD -> !at.isRegistered();
-                    case REMOVE -> at.isRegistered();
-                    default -> !isLate && !isOther;
-                };
-        boolean isRight =
-                switch (operation.outcome()) {
-                    case DONE -> isAccepted;
-                    case REFUSED -> !isAccepted
-                            && Objects.equals(operation.seen(), at.isRegistered() ? at.master() : "");
-                    case UNKNOWN -> true;
-                };
+        boolean isAccepted = switch (operation.kind()) {
+            case ADD -> !at.isRegistered();
+            case REMOVE -> at.isRegistered();
+            default -> !isLate && !isOther;
+        };
+        boolean isRight = switch (operation.outcome()) {
+            case DONE -> isAccepted;
+            case REFUSED -> !isAccepted && Objects.equals(operation.seen(), at.isRegistered() ? at.master() : "");
+            case UNKNOWN -> true;
+        };
         if (!isRight) {
             return null;
         }

@@ -37,7 +37,12 @@ final class Requests {
 
     /** The fields of an {@link Operation} that are known before the request is sent. */
     private record Intent(
-            long id, Kind kind, String key, @Nullable String value, @Nullable String expected, long generation) {}
+            long id,
+            Kind kind,
+            String key,
+            @Nullable String value,
+            @Nullable String expected,
+            long generation) {}
 
     CompletableFuture<Operation> put(FaultNode node, String key) {
         return put(node, key, 0);

@@ -128,9 +128,10 @@ final class WriteIndex {
     /** Acknowledged writes of each key. */
     Map<String, List<Operation>> acknowledgedByKey() {
         Map<String, List<Operation>> result = new TreeMap<>();
-        byValue.values().stream().filter(Operation::isCommitted).forEach(write -> result.computeIfAbsent(
-                        write.key(), unused -> new ArrayList<>())
-                .add(write));
+        byValue.values().stream()
+                .filter(Operation::isCommitted)
+                .forEach(write -> result.computeIfAbsent(write.key(), unused -> new ArrayList<>())
+                        .add(write));
         return result;
     }
 }

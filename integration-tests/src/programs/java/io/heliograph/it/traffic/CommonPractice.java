@@ -17,8 +17,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class CommonPractice implements Practice {
 
-    private static final String SERVICE =
-            """
+    private static final String SERVICE = """
             {"Node": "masters", "Address": "127.0.0.1",
              "Service": {"Service": "orders-master", "Address": "%s", "Port": %d}}
             """;

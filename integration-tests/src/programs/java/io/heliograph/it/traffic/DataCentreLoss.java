@@ -106,9 +106,10 @@ final class DataCentreLoss implements Endurance.Steps {
         DataCentre dark = centres.get(2);
         prepare(dark);
         long from = goDark(dark, outage);
-        endurance.await("the master to count one semi-sync replica", () -> home.query(
-                        "show global status like 'Rpl_semi_sync_%_clients'", "Value")
-                .equals("1"));
+        endurance.await(
+                "the master to count one semi-sync replica",
+                () -> home.query("show global status like 'Rpl_semi_sync_%_clients'", "Value")
+                        .equals("1"));
         print("the master stops counting the replica", Application.now() - from);
         endurance.await("readiness without " + dark, () -> {
             JsonNode topology = heliograph.topology(home);
@@ -138,11 +139,12 @@ final class DataCentreLoss implements Endurance.Steps {
     }
 
     private boolean hasErrantTransactions() {
-        return centres.stream().anyMatch(centre -> heliograph
-                .topology(centre)
-                .path("problems")
-                .findValuesAsText("name")
-                .contains("errant-transactions"));
+        return centres.stream()
+                .anyMatch(centre -> heliograph
+                        .topology(centre)
+                        .path("problems")
+                        .findValuesAsText("name")
+                        .contains("errant-transactions"));
     }
 
     // ---- their steps
@@ -223,10 +225,12 @@ final class DataCentreLoss implements Endurance.Steps {
                     "the node of " + centre, () -> heliograph.node(centre).has("delivering"));
         }
         long from = Application.now();
-        endurance.await("the new master in the store of " + centre, () -> centre.consul()
-                .get(EntryRecorder.KEY)
-                .orElse("")
-                .equals(endurance.masterServer().address()));
+        endurance.await(
+                "the new master in the store of " + centre,
+                () -> centre.consul()
+                        .get(EntryRecorder.KEY)
+                        .orElse("")
+                        .equals(endurance.masterServer().address()));
         print("its store is current, after its node is up", Application.now() - from, STORE_TARGET);
     }
 

@@ -243,8 +243,8 @@ final class Evidence {
     private OptionalDouble publicationDelay(Window window) {
         return operator.promotions().stream()
                 .filter(promotion -> window.contains(promotion.atMicros()))
-                .flatMapToDouble(
-                        promotion -> connected(window).stream().mapToDouble(centre -> publishedAt(centre, promotion)
+                .flatMapToDouble(promotion -> connected(window).stream()
+                        .mapToDouble(centre -> publishedAt(centre, promotion)
                                 .filter(window::contains)
                                 .map(at -> Math.max(0.0, (double) (at - promotion.repointedMicros())))
                                 .orElse(Double.POSITIVE_INFINITY)))

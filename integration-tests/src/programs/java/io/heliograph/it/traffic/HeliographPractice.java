@@ -156,8 +156,7 @@ final class HeliographPractice implements Practice {
                     file,
                     """
                     - { name: consul, type: consul, url: "%s"%s }
-                    """
-                            .formatted(
+                    """.formatted(
                                     centre.consul().url(),
                                     hasFence ? ", blank-without-quorum: " + blankAfter.toSeconds() + "s" : ""),
                     StandardOpenOption.APPEND);
@@ -202,8 +201,9 @@ final class HeliographPractice implements Practice {
             lastProblem = result.stderr();
             return result.exitCode() == 0;
         });
-        await(START_TIMEOUT, () -> centres.stream()
-                .allMatch(centre -> isSettled(topology(centre), master, replicas.size())));
+        await(
+                START_TIMEOUT,
+                () -> centres.stream().allMatch(centre -> isSettled(topology(centre), master, replicas.size())));
     }
 
     /** Has the CA and the tokens. */

@@ -23,8 +23,7 @@ final class Links {
         NODES
     }
 
-    private static final String RULES =
-            """
+    private static final String RULES = """
             table ip traffic {
               set databases { type ipv4_addr . ipv4_addr; }
               set nodes { type ipv4_addr . ipv4_addr; }
@@ -38,8 +37,7 @@ final class Links {
             }
             """;
 
-    private static final String IMPAIRMENT =
-            """
+    private static final String IMPAIRMENT = """
             table ip partial {
               chain forward {
                 type filter hook forward priority 0;

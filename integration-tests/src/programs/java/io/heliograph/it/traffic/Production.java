@@ -197,11 +197,13 @@ final class Production implements AutoCloseable {
         begin("restart of " + replica, List.of());
         heliograph.beginMaintenance(replica);
         Database database = replica.database();
-        await(replica + " to leave the semi-sync set", () -> !heliograph
-                .cluster(master)
-                .at("/monitoring/semiSyncSet")
-                .toString()
-                .contains(database.address()));
+        await(
+                replica + " to leave the semi-sync set",
+                () -> !heliograph
+                        .cluster(master)
+                        .at("/monitoring/semiSyncSet")
+                        .toString()
+                        .contains(database.address()));
         database.run("shutdown");
         await("the shutdown of " + replica, () -> !database.process().isAlive());
         database.restart();

@@ -51,8 +51,7 @@ final class Supervisor implements AutoCloseable {
         return """
                 stop_server() { touch "%1$s/$site_host:$1" && { ! is_running || site_kill "$1" TERM; }; }
                 start_server() { rm -f "%1$s/$site_host:$1"; }
-                """
-                .formatted(stopped.path());
+                """.formatted(stopped.path());
     }
 
     private Path marker(Database database) {

@@ -59,8 +59,7 @@ class BenchReportTest {
     void when_several_nodes_log_an_event_then_it_counts_once_and_only_in_its_phase() {
         StringBuilder log = new StringBuilder("Leader is dc1, term 1\n");
         NodeLogs logs = new NodeLogs(() -> List.of(log.toString(), log.toString()));
-        log.append(
-                """
+        log.append("""
                 GC(7) Pause Full (Allocation Failure) 230M->120M(400M) 912.345ms
                 GC(8) Concurrent Mark Cycle 2000.123ms
                 Leader is dc2, term 4

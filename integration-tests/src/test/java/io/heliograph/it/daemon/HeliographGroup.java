@@ -83,8 +83,11 @@ public final class HeliographGroup implements AutoCloseable {
         }
         awaitLeader();
         awaitSameState();
-        Awaitility.await("every node ready").atMost(TIMEOUT).pollInterval(POLL).until(() -> started.stream()
-                .allMatch(node -> node.get("/health/ready").status() == 200));
+        Awaitility.await("every node ready")
+                .atMost(TIMEOUT)
+                .pollInterval(POLL)
+                .until(() -> started.stream()
+                        .allMatch(node -> node.get("/health/ready").status() == 200));
     }
 
     /** The current leader, if any; with several, that of the highest term. */
@@ -130,9 +133,11 @@ public final class HeliographGroup implements AutoCloseable {
 
     /** Waits until the group uses the newest formats, shortly after its start. */
     public void awaitNewestFormats() {
-        Awaitility.await("the newest format level").atMost(TIMEOUT).until(() -> nodes.values().stream()
-                .flatMap(node -> node.status().stream())
-                .allMatch(status -> status.path("formatLevel").equals(status.path("supportedFormatLevel"))));
+        Awaitility.await("the newest format level")
+                .atMost(TIMEOUT)
+                .until(() -> nodes.values().stream()
+                        .flatMap(node -> node.status().stream())
+                        .allMatch(status -> status.path("formatLevel").equals(status.path("supportedFormatLevel"))));
     }
 
     /** Waits until all running nodes have applied the same index and have the same state. */

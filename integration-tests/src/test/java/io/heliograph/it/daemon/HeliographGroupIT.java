@@ -81,9 +81,11 @@ class HeliographGroupIT {
         }
         HeliographNode next = group.awaitLeaderAmong(group.others(old));
         next.put("/v1/clusters/main", master("127.0.0.81:3306")).orThrow();
-        Awaitility.await("the old leader to lose its quorum").atMost(SOON).until(() -> old.status()
-                .map(status -> !status.path("hasQuorum").asBoolean())
-                .orElse(false));
+        Awaitility.await("the old leader to lose its quorum")
+                .atMost(SOON)
+                .until(() -> old.status()
+                        .map(status -> !status.path("hasQuorum").asBoolean())
+                        .orElse(false));
 
         group.heal(old.id());
         group.awaitSameState();

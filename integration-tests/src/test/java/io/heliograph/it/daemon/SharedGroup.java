@@ -49,9 +49,11 @@ public final class SharedGroup implements AfterEachCallback, AfterAllCallback {
         isChanged = true; // until it is clean
         used.startAll();
         HeliographNode leader = used.awaitLeader();
-        leader.get("/v1/clusters").orThrow().findValuesAsText("alias").forEach(alias -> leader.delete(
-                        "/v1/clusters/" + alias + "?deleteKeys=true")
-                .orThrow());
+        leader.get("/v1/clusters")
+                .orThrow()
+                .findValuesAsText("alias")
+                .forEach(alias -> leader.delete("/v1/clusters/" + alias + "?deleteKeys=true")
+                        .orThrow());
         isChanged = false;
     }
 

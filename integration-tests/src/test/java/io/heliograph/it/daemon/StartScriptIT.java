@@ -92,11 +92,11 @@ class StartScriptIT {
 
     @ParameterizedTest
     @ValueSource(strings = {JAVA_8, "exit 1"})
-    void when_java_home_is_old_or_tells_no_version_then_the_script_asks_for_java_17(String java) throws Exception {
+    void when_java_home_is_old_or_tells_no_version_then_the_script_asks_for_java_25(String java) throws Exception {
         CliResult result = Distribution.cli(
                 List.of("--version"), Map.of("JAVA_HOME", javaHome(java).toString()));
         assertThat(result.exitCode()).isEqualTo(2);
-        assertThat(result.stderr()).contains("Java 17").hasLineCount(1);
+        assertThat(result.stderr()).contains("Java 25").hasLineCount(1);
     }
 
     @Test

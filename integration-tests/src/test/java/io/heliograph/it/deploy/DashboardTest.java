@@ -61,9 +61,7 @@ class DashboardTest {
 
     @Test
     void when_nodes_disagree_then_the_panels_show_the_readiness_of_the_leader_and_the_highest_lag() throws IOException {
-        promtool(
-                "test",
-                """
+        promtool("test", """
                 tests:
                   - interval: 1m
                     input_series:
@@ -80,19 +78,16 @@ class DashboardTest {
                       - { expr: '%s', exp_samples: [{ labels: '{cluster="orders"}', value: 1 }] }
                       - { expr: '%s', exp_samples: [{ labels: '{cluster="orders",server="db2"}', value: 5 }] }
                       - { expr: '%s', exp_samples: [{ labels: '{cluster="orders",kind="failover"}', value: 2.5 }] }
-                """
-                        .formatted(
-                                query("Failover readiness"),
-                                query("Replication lag"),
-                                query("Duration of the last failover and switchover")));
+                """.formatted(
+                        query("Failover readiness"),
+                        query("Replication lag"),
+                        query("Duration of the last failover and switchover")));
     }
 
     /** The node dc3 is cut off. In the second minute, no node has a quorum. */
     @Test
     void when_nodes_disagree_then_the_table_trusts_those_with_a_quorum_and_prefers_an_old_master() throws IOException {
-        promtool(
-                "test",
-                """
+        promtool("test", """
                 tests:
                   - interval: 1m
                     input_series:
@@ -113,7 +108,6 @@ class DashboardTest {
                         exp_samples:
                           - { labels: '{cluster="orders",data_centre="dc1",master="db0 (old master)"}', value: 1 }
                           - { labels: '{cluster="orders",data_centre="dc3",master="db1 (old master)"}', value: 1 }
-                """
-                        .formatted(query("The master in each data centre")));
+                """.formatted(query("The master in each data centre")));
     }
 }

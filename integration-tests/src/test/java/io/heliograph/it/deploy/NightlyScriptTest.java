@@ -64,9 +64,7 @@ class NightlyScriptTest {
     @Test
     void when_steps_fail_then_the_others_still_run_and_the_summary_has_the_commands_that_repeat_them()
             throws IOException {
-        fake(
-                "run-tests.sh",
-                """
+        fake("run-tests.sh", """
                 mkdir -p integration-tests/target/logs
                 case $1 in
                   ha) echo "repeat history $3" >integration-tests/target/logs/repeat; exit 1 ;;
@@ -94,7 +92,6 @@ class NightlyScriptTest {
         fake("install-servers.sh", "exit 1");
 
         assertThat(summary(nightly("containers"))).startsWith("FAILED containers");
-        assertThat(summary(nightly("newest-jdk"))).startsWith("FAILED newest-jdk");
     }
 
     @Test

@@ -34,16 +34,13 @@ class QuickstartIT {
     /** Runs the shell commands before the server of dc2. The other nodes hang, and readlink lacks {@code -f}. */
     private String errorWhenDc2Runs(String commands) throws IOException {
         script("readlink", "[ \"$1\" != -f ] && PATH=/usr/bin:/bin exec readlink \"$@\"");
-        script(
-                "heliograph",
-                """
+        script("heliograph", """
                 case $1$PWD in
                   server*/dc2) %s ;;
                   server*) echo another node; exec sleep 100 ;;
                 esac
                 exec '%s' "$@"
-                """
-                        .formatted(commands, Distribution.script()));
+                """.formatted(commands, Distribution.script()));
         CliResult result = Distribution.run(
                 List.of(Documentation.file("deploy/quickstart.sh").toString(), "--check"),
                 Map.of("PATH", home.resolve("bin") + ":" + System.getenv("PATH")));

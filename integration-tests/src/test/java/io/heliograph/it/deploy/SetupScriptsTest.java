@@ -55,7 +55,7 @@ class SetupScriptsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"3.8.1", "3.10.0", "4.0.0-rc-4"})
+    @ValueSource(strings = {"3.10.0", "4.0.0-rc-4"})
     void when_maven_is_new_enough_then_it_is_used(String version) throws IOException {
         fakeMaven(version, "exit 1");
 
@@ -85,9 +85,7 @@ class SetupScriptsTest {
 
     @Test
     void when_tests_are_skipped_then_the_last_lines_name_their_classes() throws IOException {
-        fakeMaven(
-                "3.8.7",
-                """
+        fakeMaven("3.10.3", """
                 mkdir -p m/target/surefire-reports
                 cat >m/target/surefire-reports/TEST-a.xml <<'END'
                 <testsuite tests="5" errors="0" skipped="4" failures="0">

@@ -28,9 +28,11 @@ public final class MasterChanges {
         long index = entry.path("revision").asLong() & INDEX_MASK;
         assertThat(index).isPositive();
         for (HeliographNode node : group.nodes()) {
-            await("a snapshot on " + node).atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                            node.requireStatus().path("snapshotIndex").asLong())
-                    .isGreaterThanOrEqualTo(index));
+            await("a snapshot on " + node)
+                    .atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(
+                                    node.requireStatus().path("snapshotIndex").asLong())
+                            .isGreaterThanOrEqualTo(index));
         }
     }
 }

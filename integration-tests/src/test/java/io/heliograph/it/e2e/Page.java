@@ -45,9 +45,11 @@ public record Page(Browser browser) implements AutoCloseable {
     }
 
     public void awaitText(String selector, String... parts) {
-        await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(text(selector))
-                .as(() -> selector + " in: " + browser.text())
-                .contains(parts));
+        await().atMost(DataCentres.SOON)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(text(selector))
+                        .as(() -> selector + " in: " + browser.text())
+                        .contains(parts));
     }
 
     /** Presses the first button or link with this label, when it is enabled. */
@@ -59,22 +61,26 @@ public record Page(Browser browser) implements AutoCloseable {
     public void press(String scope, String label) {
         String xpath =
                 scope + "//*[self::button or self::a][text()[normalize-space() = '" + label + "']][not(@disabled)]";
-        await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(browser.run(
-                                "return document.evaluate(arguments[0], document, null, XPathResult.BOOLEAN_TYPE).booleanValue",
-                                xpath)
-                        .asBoolean())
-                .as(() -> label + " in: " + browser.text())
-                .isTrue());
+        await().atMost(DataCentres.SOON)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(browser.run(
+                                        "return document.evaluate(arguments[0], document, null, XPathResult.BOOLEAN_TYPE).booleanValue",
+                                        xpath)
+                                .asBoolean())
+                        .as(() -> label + " in: " + browser.text())
+                        .isTrue());
         browser.click(xpath);
     }
 
     /** Types into a field when it is visible: some dialogs open only after they have loaded their cluster. */
     public void type(String field, String text) {
-        await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(
-                        browser.run("return document.getElementsByName(arguments[0])[0]?.checkVisibility()", field)
+        await().atMost(DataCentres.SOON)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(browser.run(
+                                        "return document.getElementsByName(arguments[0])[0]?.checkVisibility()", field)
                                 .asBoolean())
-                .as(() -> field + " in: " + browser.text())
-                .isTrue());
+                        .as(() -> field + " in: " + browser.text())
+                        .isTrue());
         browser.type("//input[@name = '" + field + "']", text);
     }
 
@@ -118,14 +124,10 @@ public record Page(Browser browser) implements AutoCloseable {
                 throw new UncheckedIOException(e);
             }
         }
-        assertThat(
-                        browser.run(
-                                """
+        assertThat(browser.run("""
                         return axe.run({ preload: false, resultTypes: ['violations'] })
                           .then(({ violations }) => violations.map((each) => each.id + ': ' + each.nodes[0].html));
-                        """))
-                .as("accessibility of " + name)
-                .isEmpty();
+                        """)).as("accessibility of " + name).isEmpty();
     }
 
     private void showAtWidth(String name, int width) {

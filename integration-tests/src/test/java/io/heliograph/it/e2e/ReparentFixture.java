@@ -139,10 +139,14 @@ public abstract class ReparentFixture {
     }
 
     public void awaitReparentDone(HeliographNode node) {
-        await("the reparent to complete").atMost(SOON).untilAsserted(() -> assertThat(
-                        topology(node).path("lastOperation").path("phase").asText("done"))
-                .as(() -> topology(node) + node.lastLines())
-                .isEqualTo("done"));
+        await("the reparent to complete")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology(node)
+                                .path("lastOperation")
+                                .path("phase")
+                                .asText("done"))
+                        .as(() -> topology(node) + node.lastLines())
+                        .isEqualTo("done"));
     }
 
     public void replicateSemiSynchronously() throws SQLException {

@@ -58,9 +58,10 @@ public final class Browser implements AutoCloseable {
                         "--port=" + port,
                         "--allowed-ips=127.0.0.1"));
         driver.start();
-        Awaitility.await("chromedriver").atMost(TIMEOUT).ignoreExceptions().until(() -> send("GET", "/status", Map.of())
-                .path("ready")
-                .asBoolean());
+        Awaitility.await("chromedriver")
+                .atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> send("GET", "/status", Map.of()).path("ready").asBoolean());
         session = startSession();
     }
 

@@ -68,9 +68,7 @@ public final class ConsulTemplate implements AutoCloseable {
         }
 
         private static Path writeAgentSettings(Path directory) throws IOException {
-            return Files.writeString(
-                    directory.resolve("agent.hcl"),
-                    """
+            return Files.writeString(directory.resolve("agent.hcl"), """
                     auto_auth {
                       method {
                         type   = "token_file"
@@ -81,8 +79,8 @@ public final class ConsulTemplate implements AutoCloseable {
                     template_config {
                       exit_on_retry_failure = true
                     }
-                    """
-                            .formatted(Files.writeString(directory.resolve("token"), TOKEN)));
+                    """.formatted(
+                            Files.writeString(directory.resolve("token"), TOKEN)));
         }
 
         /**

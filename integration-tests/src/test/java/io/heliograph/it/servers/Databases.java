@@ -50,13 +50,11 @@ final class Databases {
      * @param first statement before the others, with its end of line; empty for none
      */
     static Path writeInitFile(Path directory, String first) {
-        String sql =
-                """
+        String sql = """
                 create database if not exists %1$s;
                 create user if not exists '%2$s'@'%%' identified by '%3$s';
                 grant all on *.* to '%2$s'@'%%' with grant option;
-                """
-                        .formatted(NAME, USER, PASSWORD);
+                """.formatted(NAME, USER, PASSWORD);
         Path file = directory.resolve("init.sql");
         try {
             return Files.writeString(file, first + sql);

@@ -153,17 +153,14 @@ public final class KubernetesApiServer implements AutoCloseable {
         Path directory = Files.createDirectories(tls.resolve("login-" + name));
         Files.writeString(directory.resolve("token"), bearerToken);
         Files.copy(tls.resolve("ca.pem"), directory.resolve("ca.crt"));
-        Files.writeString(
-                directory.resolve("kubeconfig"),
-                """
+        Files.writeString(directory.resolve("kubeconfig"), """
                 apiVersion: v1
                 kind: Config
                 current-context: test
                 clusters: [{ name: test, cluster: { server: "%s", certificate-authority: ca.crt } }]
                 users: [{ name: test, user: { token: "%s" } }]
                 contexts: [{ name: test, context: { cluster: test, user: test } }]
-                """
-                        .formatted(url, bearerToken));
+                """.formatted(url, bearerToken));
         return directory;
     }
 

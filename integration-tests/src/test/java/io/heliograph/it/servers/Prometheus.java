@@ -32,14 +32,12 @@ public final class Prometheus implements AutoCloseable {
     public Prometheus(List<String> targets) throws IOException {
         Path binary = ServerBinaries.prometheus().orElseThrow(() -> ServerBinaries.missing("prometheus"));
         TestDirectory directory = TestDirectory.create("prometheus");
-        Path configuration = Files.writeString(
-                directory.path().resolve("prometheus.yml"),
-                """
+        Path configuration = Files.writeString(directory.path().resolve("prometheus.yml"), """
                 global: { scrape_interval: 3s, evaluation_interval: 1s }
                 rule_files: ['%s']
                 scrape_configs: [{ job_name: heliograph, static_configs: [{ targets: ['%s'] }] }]
-                """
-                        .formatted(RULES.toRealPath(), String.join("', '", targets)));
+                """.formatted(
+                        RULES.toRealPath(), String.join("', '", targets)));
         process = new ProcessHost(
                 directory,
                 List.of(

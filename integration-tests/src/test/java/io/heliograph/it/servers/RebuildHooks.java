@@ -32,15 +32,11 @@ public final class RebuildHooks implements AutoCloseable {
                 rebuild(), Documentation.file("deploy/hooks/" + rebuild().getFileName()));
         configure(rebuild(), "site_directory='" + directory.path() + "'");
         configure(rebuild(), "site_program='" + Documentation.file(HELPER) + "'");
-        configure(
-                rebuild(),
-                """
+        configure(rebuild(), """
                 site_helper() { SSH_ORIGINAL_COMMAND="$3" "$site_program" "$site_directory/$1.conf"; }
                 remote() { site_helper "$@"; }
                 """);
-        configure(
-                helper(),
-                """
+        configure(helper(), """
                 site_option() { tr '\\0' '\\n' <"$site_directory/$site_host:$1" | sed -n "s/^--$2=//p"; }
                 site_kill() { kill "-$2" "$(cat "$(site_option "$1" pid-file)")" || true; }
                 site_server() { mapfile -d '' site_command <"$site_directory/$site_host:$1" && "${site_command[@]}" "${@:2}"; }

@@ -58,10 +58,12 @@ class ServersIT {
             zookeeper.resume();
             zookeeper.restart();
 
-            Awaitility.await().atMost(Patience.seconds(30)).ignoreExceptions().untilAsserted(() -> assertThat(
-                            client.getData().forPath("/a"))
-                    .asString()
-                    .isEqualTo("one"));
+            Awaitility.await()
+                    .atMost(Patience.seconds(30))
+                    .ignoreExceptions()
+                    .untilAsserted(() -> assertThat(client.getData().forPath("/a"))
+                            .asString()
+                            .isEqualTo("one"));
         }
     }
 

@@ -39,8 +39,10 @@ class SkippedClassesTest {
                                 .build(),
                         new SkippedClasses(reports));
 
-        assertThat(reports.toFile().listFiles()).singleElement().satisfies(report -> assertThat(report)
-                .content()
-                .contains("tests=\"2\" skipped=\"2\"", "WithoutServer", "message=\"skipped: needs consul\""));
+        assertThat(reports.toFile().listFiles())
+                .singleElement()
+                .satisfies(report -> assertThat(report)
+                        .content()
+                        .contains("tests=\"2\" skipped=\"2\"", "WithoutServer", "message=\"skipped: needs consul\""));
     }
 }

@@ -29,9 +29,8 @@ public final class SshServer implements AutoCloseable {
         Path key = directory.path().resolve("key");
         Commands.run(List.of("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key.toString()));
         int port = FreePorts.next();
-        Path server = Files.writeString(
-                directory.path().resolve("sshd_config"),
-                """
+        Path server =
+                Files.writeString(directory.path().resolve("sshd_config"), """
                 ListenAddress 127.0.0.1:%1$d
                 HostKey %2$s
                 AuthorizedKeysFile %2$s.pub
@@ -39,18 +38,14 @@ public final class SshServer implements AutoCloseable {
                 StrictModes no
                 PidFile none
                 ForceCommand %3$s
-                """
-                        .formatted(port, key, forcedCommand));
-        Path client = Files.writeString(
-                directory.path().resolve("ssh_config"),
-                """
+                """.formatted(port, key, forcedCommand));
+        Path client = Files.writeString(directory.path().resolve("ssh_config"), """
                 Port %1$d
                 IdentityFile %2$s
                 IdentitiesOnly yes
                 UserKnownHostsFile %2$s.known
                 StrictHostKeyChecking accept-new
-                """
-                        .formatted(port, key));
+                """.formatted(port, key));
         ProcessHost process = new ProcessHost(directory, List.of(sshd.toString(), "-D", "-e", "-f", server.toString()));
         process.start();
         Awaitility.await("sshd")

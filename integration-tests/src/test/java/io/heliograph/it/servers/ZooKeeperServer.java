@@ -113,8 +113,7 @@ public final class ZooKeeperServer extends RealServer {
     public static ZooKeeperServer startWithTls(Path identity) {
         int port = FreePorts.next();
         int securePort = FreePorts.next();
-        String tls =
-                """
+        String tls = """
                 secureClientPort=%d
                 secureClientPortAddress=127.0.0.1
                 serverCnxnFactory=org.apache.zookeeper.server.NettyServerCnxnFactory
@@ -122,8 +121,7 @@ public final class ZooKeeperServer extends RealServer {
                 ssl.keyStore.type=PEM
                 ssl.trustStore.location=%s
                 ssl.trustStore.type=PEM
-                """
-                        .formatted(securePort, identity, identity.resolveSibling("ca.pem"));
+                """.formatted(securePort, identity, identity.resolveSibling("ca.pem"));
         ServerHost host = process(
                 System.getProperty("java.class.path"),
                 writeUser(identity.resolveSibling("jaas.conf"), "s3cret"),
@@ -182,8 +180,7 @@ public final class ZooKeeperServer extends RealServer {
                 maxClientCnxns=0
                 admin.enableServer=false
                 4lw.commands.whitelist=srvr
-                """
-                .formatted(directory.resolve("data"), port);
+                """.formatted(directory.resolve("data"), port);
     }
 
     private static ServerHost container(int port) {

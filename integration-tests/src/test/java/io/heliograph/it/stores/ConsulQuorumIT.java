@@ -116,8 +116,9 @@ class ConsulQuorumIT {
     /** Accepts an unconfirmed result, or {@code Fenced} by {@code newer}. */
     private static void assertNotWritten(StoreResult result, Revision newer) {
         assertThat(result)
-                .satisfiesAnyOf(open -> assertThat(open.type()).isIn(SteadyWrites.UNCONFIRMED), sure -> assertThat(sure)
-                        .isEqualTo(new StoreResult.Fenced(newer)));
+                .satisfiesAnyOf(
+                        open -> assertThat(open.type()).isIn(SteadyWrites.UNCONFIRMED),
+                        sure -> assertThat(sure).isEqualTo(new StoreResult.Fenced(newer)));
     }
 
     private static void assertUnreadable(StoreAdapter store, String prefix) {
@@ -209,10 +210,13 @@ class ConsulQuorumIT {
             assertUnconfirmed(fresh, newer, first);
             assertUnreadable(store, "quorum");
 
-            assertThat(patientResults.get()).hasSize(2).allSatisfy(result -> assertThat(result)
-                    .isInstanceOfSatisfying(
-                            StoreResult.Unavailable.class,
-                            unavailable -> assertThat(unavailable.cause()).contains("No cluster leader")));
+            assertThat(patientResults.get())
+                    .hasSize(2)
+                    .allSatisfy(result -> assertThat(result)
+                            .isInstanceOfSatisfying(
+                                    StoreResult.Unavailable.class,
+                                    unavailable ->
+                                            assertThat(unavailable.cause()).contains("No cluster leader")));
         } finally {
             consul.heal();
         }

@@ -306,8 +306,9 @@ class DatabaseTlsIT {
                             + " current_setting('hba_file')); end $$",
                     "select pg_reload_conf()");
 
-            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(errorOf(postgresql(required), server.address()))
-                    .contains("pg_hba.conf"));
+            await().atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(errorOf(postgresql(required), server.address()))
+                            .contains("pg_hba.conf"));
             assertThat(errorOf(postgresql(withoutCa(server.user(), server.password(), null, false)), server.address()))
                     .isEmpty();
         }

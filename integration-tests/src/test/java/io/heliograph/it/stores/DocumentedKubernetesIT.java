@@ -87,8 +87,7 @@ class DocumentedKubernetesIT extends DocumentedStoreContract {
     @Override
     void when_the_store_holds_more_than_the_heap_then_the_node_still_repairs_and_publishes() throws Exception {
         publish("stock", MASTER);
-        String slice =
-                """
+        String slice = """
     {"apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4",
      "metadata": {"generateName": "large-", "annotations": {"a": "%s"}, "labels": {"large": "%d",
        "app.kubernetes.io/managed-by": "heliograph", "endpointslice.kubernetes.io/managed-by": "heliograph.io"}}}

@@ -159,8 +159,9 @@ class EtcdAccessIT {
                     Files.write(tls.resolve(file), Files.readAllBytes(client.resolve(file)));
                 }
 
-                await().atMost(LONG_TIMEOUT).until(() -> etcd.get("/mysql/renewed/mysql/master/orders")
-                        .isPresent());
+                await().atMost(LONG_TIMEOUT)
+                        .until(() ->
+                                etcd.get("/mysql/renewed/mysql/master/orders").isPresent());
             }
         }
     }

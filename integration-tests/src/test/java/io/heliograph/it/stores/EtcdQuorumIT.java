@@ -54,7 +54,8 @@ class EtcdQuorumIT {
     }
 
     private static void awaitDelivery(StoreAdapter store, long revision) {
-        await().atMost(RECOVERY).untilAsserted(() -> assertThat(deliver(store, revision))
-                .isIn(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT));
+        await().atMost(RECOVERY)
+                .untilAsserted(() -> assertThat(deliver(store, revision))
+                        .isIn(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT));
     }
 }

@@ -133,9 +133,7 @@ class KubernetesStoreIT {
     void when_a_service_has_a_second_slice_then_that_is_a_problem_until_it_is_deleted() throws Exception {
         List<WriteSet> delivered = List.of(cluster(HEAD, 7));
         store.deliver(delivered);
-        Path second = Files.writeString(
-                login.resolve("second.yaml"),
-                """
+        Path second = Files.writeString(login.resolve("second.yaml"), """
                 apiVersion: discovery.k8s.io/v1
                 kind: EndpointSlice
                 metadata: {name: left-over, labels: {kubernetes.io/service-name: orders-master}}
@@ -328,8 +326,9 @@ class KubernetesStoreIT {
     }
 
     private void awaitDelivery(StoreAdapter adapter, long revision) {
-        await().atMost(RECOVERY).untilAsserted(() -> assertThat(deliver(adapter, cluster(HEAD, revision)))
-                .isIn(DELIVERED, CURRENT));
+        await().atMost(RECOVERY)
+                .untilAsserted(() ->
+                        assertThat(deliver(adapter, cluster(HEAD, revision))).isIn(DELIVERED, CURRENT));
         assertThat(endpoints()).isEqualTo("10.0.0." + revision + " " + revision);
     }
 
@@ -440,9 +439,7 @@ class KubernetesStoreIT {
     @Test
     void when_a_foreign_slice_has_the_label_of_a_service_then_neither_a_write_nor_an_adoption_changes_it()
             throws Exception {
-        Path slice = Files.writeString(
-                login.resolve("slice.yaml"),
-                """
+        Path slice = Files.writeString(login.resolve("slice.yaml"), """
     apiVersion: discovery.k8s.io/v1
     kind: EndpointSlice
     metadata: { name: orders-master, labels: { app.kubernetes.io/managed-by: heliograph } }

@@ -63,8 +63,9 @@ class MariaDbServerIT extends SqlServerContract {
         admin().run("alter user helio with max_queries_per_hour 8");
         try (StoreAdapter store = open(admin().url().replace("jdbc:mariadb:", "jdbc:mysql:"))) {
             assertThat(store.deliver(List.of(WriteSets.cluster("a", 1))).get(0))
-                    .isInstanceOfSatisfying(StoreResult.Unavailable.class, down -> assertThat(down.cause())
-                            .contains("error 1226"));
+                    .isInstanceOfSatisfying(
+                            StoreResult.Unavailable.class,
+                            down -> assertThat(down.cause()).contains("error 1226"));
         } finally {
             admin().run("alter user helio with max_queries_per_hour 0");
             admin().run("flush user_resources");

@@ -49,10 +49,7 @@ class MariaDbStoreIT extends SqlStoreContract {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            textBlock =
-                    """
+    @CsvSource(delimiter = ';', textBlock = """
                     collate utf8mb4_general_ci; InnoDB; column store_key has the collation utf8mb4_general_ci, and needs one that ends with _bin
                     collate utf8mb4_bin; MyISAM; the engine MyISAM has no transactions
                     collate utf8mb4_bin; InnoDB; ''

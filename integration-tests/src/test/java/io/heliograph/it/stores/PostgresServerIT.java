@@ -65,8 +65,7 @@ class PostgresServerIT extends SqlServerContract {
      */
     @Test
     void when_pgbouncer_pools_transactions_then_each_has_its_settings_and_leaves_none() throws Exception {
-        admin().run(
-                        """
+        admin().run("""
                 alter role helio set default_transaction_isolation = serializable;
                 alter role helio set synchronous_commit = off;
                 create schema pooled;
@@ -79,8 +78,7 @@ class PostgresServerIT extends SqlServerContract {
                   return null;
                 end $$;
                 create trigger settings after update on pooled.kv_store execute function pooled.check_settings()""");
-        String configuration =
-                """
+        String configuration = """
                 [databases]
                 pooled = host=127.0.0.1 port=%d dbname=%s
                 [pgbouncer]
@@ -90,8 +88,7 @@ class PostgresServerIT extends SqlServerContract {
                 auth_file = /etc/pgbouncer/userlist.txt
                 pool_mode = transaction
                 default_pool_size = 1
-                """
-                        .formatted(database.port(), database.jdbcUrl().replaceFirst(".*/", ""));
+                """.formatted(database.port(), database.jdbcUrl().replaceFirst(".*/", ""));
         try (PgBouncer bouncer = PgBouncer.start(configuration, DocumentedSql.USER, DocumentedSql.PASSWORD);
                 Connection other = bouncer.connect("pooled")) {
             List<String> before = sessionState(other);

@@ -161,9 +161,10 @@ abstract class ServerStoreContract extends StoreAdapterContract {
     }
 
     final void assertDelivered(StoreAdapter adapter, WriteSet set) {
-        Awaitility.await().atMost(RECOVERY).untilAsserted(() -> assertThat(
-                        adapter.deliver(List.of(set)).get(0).type())
-                .isIn(CONFIRMED));
+        Awaitility.await()
+                .atMost(RECOVERY)
+                .untilAsserted(() ->
+                        assertThat(adapter.deliver(List.of(set)).get(0).type()).isIn(CONFIRMED));
         Awaitility.await().atMost(RECOVERY).ignoreExceptions().untilAsserted(() -> assertHolds(set));
     }
 

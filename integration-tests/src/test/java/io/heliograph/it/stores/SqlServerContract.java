@@ -151,10 +151,12 @@ abstract class SqlServerContract {
         admin().run("drop table kv_store");
         try (StoreAdapter store = open(OWNER)) {
             assertThat(deliver(store, cluster("a", 1)))
-                    .isInstanceOfSatisfying(StoreResult.Rejected.class, rejected -> assertThat(rejected.reason())
-                            .startsWith("table kv_store cannot be used: ")
-                            .contains("; cannot create or alter it: ")
-                            .containsPattern("(?i)denied"));
+                    .isInstanceOfSatisfying(
+                            StoreResult.Rejected.class,
+                            rejected -> assertThat(rejected.reason())
+                                    .startsWith("table kv_store cannot be used: ")
+                                    .contains("; cannot create or alter it: ")
+                                    .containsPattern("(?i)denied"));
             assertThatThrownBy(() -> store.read(""))
                     .isInstanceOf(StoreException.class)
                     .hasMessageContaining("reading kv_store: table kv_store cannot be used");
@@ -174,8 +176,9 @@ abstract class SqlServerContract {
         admin().run("revoke update on kv_store from " + account);
         try (StoreAdapter store = open(OWNER)) {
             assertThat(deliver(store, cluster("a", 1)))
-                    .isInstanceOfSatisfying(StoreResult.Rejected.class, rejected -> assertThat(rejected.reason())
-                            .containsPattern("(?i)denied.*kv_store"));
+                    .isInstanceOfSatisfying(
+                            StoreResult.Rejected.class,
+                            rejected -> assertThat(rejected.reason()).containsPattern("(?i)denied.*kv_store"));
             assertThat(store.read("")).isEmpty();
             admin().run("grant update on kv_store to " + account);
             assertThat(deliver(store, cluster("a", 1))).isEqualTo(DELIVERED);
@@ -194,9 +197,10 @@ abstract class SqlServerContract {
                     assertThat(fresh.deliver(List.of(cluster("a", 2), cluster("b", 2))))
                             .hasSize(2)
                             .allSatisfy(result -> assertThat(result)
-                                    .isInstanceOfSatisfying(StoreResult.Unavailable.class, unavailable -> assertThat(
-                                                    unavailable.cause())
-                                            .containsPattern("(?i)read-only")));
+                                    .isInstanceOfSatisfying(
+                                            StoreResult.Unavailable.class,
+                                            unavailable -> assertThat(unavailable.cause())
+                                                    .containsPattern("(?i)read-only")));
                     assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT);
                 }
                 assertThat(byKey(fresh.read("a"))).isEqualTo(stored(cluster("a", 1)));
@@ -268,8 +272,9 @@ abstract class SqlServerContract {
             stopped.set(true);
             threads.shutdown();
         }
-        Awaitility.await().atMost(Patience.seconds(10)).untilAsserted(() -> assertThat(admin().number(countSessions()))
-                .isZero());
+        Awaitility.await()
+                .atMost(Patience.seconds(10))
+                .untilAsserted(() -> assertThat(admin().number(countSessions())).isZero());
     }
 
     private static void use(StoreAdapter store, boolean writes, AtomicBoolean stopped) {

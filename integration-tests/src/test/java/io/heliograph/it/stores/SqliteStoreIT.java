@@ -109,9 +109,10 @@ class SqliteStoreIT extends StoreAdapterContract {
 
     /** Retries, because the connection pool waits a moment after a failure. */
     private static void assertDelivered(StoreAdapter store, WriteSet set) throws StoreException {
-        Awaitility.await().atMost(RECOVERY).untilAsserted(() -> assertThat(
-                        store.deliver(List.of(set)).get(0))
-                .isIn(DELIVERED, CURRENT));
+        Awaitility.await()
+                .atMost(RECOVERY)
+                .untilAsserted(
+                        () -> assertThat(store.deliver(List.of(set)).get(0)).isIn(DELIVERED, CURRENT));
         assertThat(WriteSets.byKey(store.read(set.head()))).isEqualTo(WriteSets.stored(set));
     }
 

@@ -187,8 +187,9 @@ abstract class StoreAdapterContract {
         assertThat(store.deliver(batch)).hasSize(200).containsOnly(CURRENT);
         assertThat(store.deliver(batch(200, 9))).hasSize(200).containsOnly(DELIVERED);
 
-        assertThat(store.read(tree)).hasSize(1000).allMatch(entry -> entry.revision()
-                .equals(new Revision(9)));
+        assertThat(store.read(tree))
+                .hasSize(1000)
+                .allMatch(entry -> entry.revision().equals(new Revision(9)));
     }
 
     @Test

@@ -58,8 +58,9 @@ class ZooKeeperSaslIT {
             server.restart();
 
             assertThat(future.deliver(List.of(cluster("a", 2)))).containsExactly(new StoreResult.Delivered());
-            Awaitility.await().atMost(Patience.seconds(30)).until(() -> deliver(current, 3)
-                    .contains("rejected the login"));
+            Awaitility.await()
+                    .atMost(Patience.seconds(30))
+                    .until(() -> deliver(current, 3).contains("rejected the login"));
         }
     }
 }

@@ -141,14 +141,16 @@ class ZooKeeperStoreIT extends ServerStoreContract {
         try (ZooKeeperServer first = ZooKeeperServer.start();
                 StoreAdapter store = ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
                         "test", OWNER, first.connectString(), ZooKeeperAccessSettings.OPEN, TIMEOUT))) {
-            Awaitility.await().atMost(RECOVERY).until(() -> store.deliver(all).stream()
-                    .allMatch(CURRENT::equals));
+            Awaitility.await()
+                    .atMost(RECOVERY)
+                    .until(() -> store.deliver(all).stream().allMatch(CURRENT::equals));
             first.stop();
             try (ZooKeeperServer empty = first.startEmptyInstead()) {
                 // the new server rejects the client, which has seen a higher transaction id, until the session is
                 // replaced
-                Awaitility.await().atMost(RECOVERY).until(() -> store.deliver(all).stream()
-                        .allMatch(CURRENT::equals));
+                Awaitility.await()
+                        .atMost(RECOVERY)
+                        .until(() -> store.deliver(all).stream().allMatch(CURRENT::equals));
                 assertThat(store.read("")).hasSize(5 * all.size());
             }
         }

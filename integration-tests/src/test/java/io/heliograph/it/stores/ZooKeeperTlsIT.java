@@ -89,9 +89,12 @@ class ZooKeeperTlsIT {
             assertThat(plain.deliver(List.of(cluster("good/b", 1)))).containsExactly(new StoreResult.Delivered());
 
             server.restart();
-            Awaitility.await().atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
-                            store.deliver(List.of(cluster("good/a", 2))).get(0).type())
-                    .isIn(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT));
+            Awaitility.await()
+                    .atMost(Patience.seconds(40))
+                    .untilAsserted(() -> assertThat(store.deliver(List.of(cluster("good/a", 2)))
+                                    .get(0)
+                                    .type())
+                            .isIn(StoreResult.Type.DELIVERED, StoreResult.Type.ALREADY_CURRENT));
         }
     }
 

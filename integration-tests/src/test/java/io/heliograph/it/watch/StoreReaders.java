@@ -36,9 +36,11 @@ public final class StoreReaders implements AutoCloseable {
         for (StoreWatch watch : watches) {
             Map<List<String>, Long> seen = await(watch + ", to show " + expected)
                     .atMost(Patience.seconds(60))
-                    .until(() -> countSequences(watch, aliases), counts -> counts.keySet().stream()
-                            .allMatch(sequence ->
-                                    sequence.lastIndexOf(masters[masters.length - 1]) >= masters.length - 1));
+                    .until(
+                            () -> countSequences(watch, aliases),
+                            counts -> counts.keySet().stream()
+                                    .allMatch(sequence ->
+                                            sequence.lastIndexOf(masters[masters.length - 1]) >= masters.length - 1));
             assertThat(seen)
                     .as("number of clusters by the masters seen in %s", watch)
                     .containsOnlyKeys(List.of(expected));

@@ -280,10 +280,11 @@ final class ConsulServices {
 
     /** The write set's service under the name that may be written. */
     private Optional<MasterService> written(WriteSet set) {
-        return set.service().flatMap(service -> Optional.ofNullable(decisions.get(service.cluster()))
-                .map(Decision::name)
-                .filter(name -> !name.isEmpty())
-                .map(service::named));
+        return set.service()
+                .flatMap(service -> Optional.ofNullable(decisions.get(service.cluster()))
+                        .map(Decision::name)
+                        .filter(name -> !name.isEmpty())
+                        .map(service::named));
     }
 
     /** The operation that creates the node of the services. It must precede theirs. */

@@ -64,8 +64,9 @@ final class ConnectionPools implements AutoCloseable {
 
     /** Closes the idle connections now, and the others when they are returned. */
     synchronized void discardAll() {
-        Stream.of(writer, reader).filter(Objects::nonNull).forEach(pool -> pool.getHikariPoolMXBean()
-                .softEvictConnections());
+        Stream.of(writer, reader)
+                .filter(Objects::nonNull)
+                .forEach(pool -> pool.getHikariPoolMXBean().softEvictConnections());
     }
 
     private synchronized HikariDataSource writerPool() throws SQLException {

@@ -125,7 +125,7 @@ final class KubernetesApi implements AutoCloseable {
         config.setRequestTimeout(millis);
         config.setRequestRetryBackoffLimit(0);
         config.setUserAgent("heliograph");
-        // after a failed login, the API server sends GOAWAY, and Java 17 then drops the response that says why
+        // after a failed login, the API server sends GOAWAY, and Java can then drop the response that says why
         config.setHttp2Disable(true);
     }
 

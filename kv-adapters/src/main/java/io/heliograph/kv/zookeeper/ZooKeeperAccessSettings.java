@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for connections without TLS
  */
 public record ZooKeeperAccessSettings(
-        @Nullable String login, boolean isSasl, boolean ours, @Nullable ZooKeeperTlsSettings tls) {
+        @Nullable String login,
+        boolean isSasl,
+        boolean ours,
+        @Nullable ZooKeeperTlsSettings tls) {
 
     /** No login, nodes that are writable for everyone, no TLS. */
     public static final ZooKeeperAccessSettings OPEN = new ZooKeeperAccessSettings(null, false, null);

@@ -89,9 +89,11 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
     /** Not atomic, see the class comment. */
     @Override
     public List<StoredEntry> read(String prefix) throws StoreException {
-        return request("reading", () -> reader("the keys below '" + prefix + "'").read(prefix).stream()
-                .sorted(Comparator.comparing(StoredEntry::key))
-                .toList());
+        return request(
+                "reading",
+                () -> reader("the keys below '" + prefix + "'").read(prefix).stream()
+                        .sorted(Comparator.comparing(StoredEntry::key))
+                        .toList());
     }
 
     @Override

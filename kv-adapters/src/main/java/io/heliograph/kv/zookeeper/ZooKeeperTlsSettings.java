@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param certificate client certificate, followed by intermediate ones; null for none
  * @param key private key of {@code certificate}, not encrypted
  */
-public record ZooKeeperTlsSettings(Path ca, @Nullable Path certificate, @Nullable Path key) {
+public record ZooKeeperTlsSettings(
+        Path ca, @Nullable Path certificate, @Nullable Path key) {
 
     /**
      * @throws IllegalArgumentException when only one of certificate and key is given

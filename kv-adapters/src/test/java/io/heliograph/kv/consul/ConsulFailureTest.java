@@ -126,8 +126,9 @@ class ConsulFailureTest {
         consul.onWrite.add(FakeConsul.respond(404, "no such route"));
 
         assertThat(deliverInTime(set("a")))
-                .isInstanceOfSatisfying(StoreResult.Unavailable.class, unavailable -> assertThat(unavailable.cause())
-                        .contains("404"));
+                .isInstanceOfSatisfying(
+                        StoreResult.Unavailable.class,
+                        unavailable -> assertThat(unavailable.cause()).contains("404"));
         assertThat(deliverInTime(set("a"))).isEqualTo(new StoreResult.Delivered());
     }
 

@@ -237,15 +237,14 @@ final class FakeConsul implements AutoCloseable {
         for (JsonNode wrapped : operations) {
             JsonNode operation = wrapped.get("KV");
             String key = operation.get("Key").asText();
-            boolean isStale =
-                    switch (operation.get("Verb").asText()) {
-                        case "get" -> indexOf(key) == 0 || denied.contains(key);
-                        case "cas" -> indexOf(key) != operation.get("Index").asLong();
-                        case "delete-cas", "check-index" -> indexOf(key) == 0
-                                || indexOf(key) != operation.get("Index").asLong();
-                        case "check-not-exists" -> indexOf(key) != 0;
-                        default -> false;
-                    };
+            boolean isStale = switch (operation.get("Verb").asText()) {
+                case "get" -> indexOf(key) == 0 || denied.contains(key);
+                case "cas" -> indexOf(key) != operation.get("Index").asLong();
+                case "delete-cas", "check-index" ->
+                    indexOf(key) == 0 || indexOf(key) != operation.get("Index").asLong();
+                case "check-not-exists" -> indexOf(key) != 0;
+                default -> false;
+            };
             if (isStale) {
                 errors.addObject()
                         .put("OpIndex", accepted.size())

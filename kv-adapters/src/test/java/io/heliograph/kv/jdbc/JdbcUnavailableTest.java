@@ -60,8 +60,9 @@ class JdbcUnavailableTest {
             assertThat(store.deliver(List.of(new WriteSet(new Revision(1), List.of(new Entry("a", "x"))))))
                     .satisfiesExactly(result -> assertThat(result)
                             .isInstanceOfSatisfying(
-                                    StoreResult.Unavailable.class, unavailable -> assertThat(unavailable.cause())
-                                            .containsPattern("(?i)refused")));
+                                    StoreResult.Unavailable.class,
+                                    unavailable ->
+                                            assertThat(unavailable.cause()).containsPattern("(?i)refused")));
         }
     }
 

@@ -1,8 +1,8 @@
 package io.heliograph.command.failover;
 
-import java.util.List;
 import com.google.common.net.InetAddresses;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -32,15 +32,20 @@ public record AddressRange(int network, int prefixLength, int port, String dataC
         Matcher parts = TEXT.matcher(text);
         if (!parts.matches() || !InetAddresses.isInetAddress(parts.group(1))) {
             throw new IllegalArgumentException(
-                    "should be IPv4 addresses with a port and a data centre, such as 10.1.8.0/28:3306@dc1, not '" + text + "'");
+                    "should be IPv4 addresses with a port and a data centre, such as 10.1.8.0/28:3306@dc1, not '" + text
+                            + "'");
         }
         int length = parts.group(2) == null ? Integer.SIZE : Integer.parseInt(parts.group(2));
         if (length < MIN_PREFIX_LENGTH || length > Integer.SIZE) {
-            throw new IllegalArgumentException("needs a prefix length from " + MIN_PREFIX_LENGTH + " to 32 in '" + text + "'");
+            throw new IllegalArgumentException(
+                    "needs a prefix length from " + MIN_PREFIX_LENGTH + " to 32 in '" + text + "'");
         }
         int address = number(parts.group(1));
         AddressRange range = new AddressRange(
-                address & mask(length), length, HostPort.parse(parts.group(1) + parts.group(3)).port(), parts.group(4));
+                address & mask(length),
+                length,
+                HostPort.parse(parts.group(1) + parts.group(3)).port(),
+                parts.group(4));
         if (range.network != address) {
             throw new IllegalArgumentException("has '" + text + "', which does not begin its range; write " + range);
         }
@@ -62,7 +67,8 @@ public record AddressRange(int network, int prefixLength, int port, String dataC
     }
 
     public boolean overlaps(AddressRange other) {
-        return port == other.port && ((network ^ other.network) & mask(Math.min(prefixLength, other.prefixLength))) == 0;
+        return port == other.port
+                && ((network ^ other.network) & mask(Math.min(prefixLength, other.prefixLength))) == 0;
     }
 
     /** The host of a MySQL account that covers it. */

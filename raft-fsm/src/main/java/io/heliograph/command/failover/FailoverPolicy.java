@@ -50,7 +50,10 @@ public record FailoverPolicy(
      * @param cooldownMillis an automatic failover blocks the next one for this long, to prevent flapping; may be 0.
      *     Null for the default, which depends on the failover
      */
-    public record Timing(long delayMillis, long stallTimeoutMillis, @Nullable Long cooldownMillis) {
+    public record Timing(
+            long delayMillis,
+            long stallTimeoutMillis,
+            @Nullable Long cooldownMillis) {
         public static final Timing DEFAULT = new Timing(1_400, 3_000, null);
 
         private static final long SHORT_COOLDOWN_MILLIS = 300_000;

@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param avoidedDataCentres those of its servers that are in maintenance, until the leader records the end; sorted
  */
 public record FailoverRestrictions(
-        List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt, List<String> avoidedDataCentres) {
+        List<Pause> pauses,
+        long cooldownUntil,
+        @Nullable CooldownCause cooldownCause,
+        long lastFailoverAt,
+        List<String> avoidedDataCentres) {
 
     public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0, null, 0);
 
@@ -52,7 +56,8 @@ public record FailoverRestrictions(
     }
 
     /** With no data centre in maintenance. */
-    public FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt) {
+    public FailoverRestrictions(
+            List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt) {
         this(pauses, cooldownUntil, cooldownCause, lastFailoverAt, List.of());
     }
 
@@ -69,7 +74,8 @@ public record FailoverRestrictions(
                         .toList(),
                 cooldownUntil,
                 cooldownCause,
-                lastFailoverAt, avoidedDataCentres);
+                lastFailoverAt,
+                avoidedDataCentres);
     }
 
     /** Drops the maintenance of the servers that are no longer monitored. */
@@ -80,7 +86,8 @@ public record FailoverRestrictions(
                         .toList(),
                 cooldownUntil,
                 cooldownCause,
-                lastFailoverAt, avoidedDataCentres);
+                lastFailoverAt,
+                avoidedDataCentres);
     }
 
     public FailoverRestrictions withoutPauses() {

@@ -1,9 +1,9 @@
 package io.heliograph.command.failover;
 
-import java.util.Optional;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Where the servers of a cluster are, and where its master should be.
@@ -12,9 +12,15 @@ import java.util.Map;
  * @param preferred servers to promote before others, the best first
  * @param isSameDcOnly whether an automatic failover promotes only servers in the data centre of the master
  * @param admitted where further replicas may appear
- * @param binlogClients {@code USER@HOST} of the programs that read a binary log, and are no replicas; {@code %} stands for any
+ * @param binlogClients {@code USER@HOST} of the programs that read a binary log, and are no replicas; {@code %} stands
+ *     for any
  */
-public record Placement(Map<HostPort, String> dataCentres, List<HostPort> preferred, boolean isSameDcOnly, List<AddressRange> admitted, List<String> binlogClients) {
+public record Placement(
+        Map<HostPort, String> dataCentres,
+        List<HostPort> preferred,
+        boolean isSameDcOnly,
+        List<AddressRange> admitted,
+        List<String> binlogClients) {
 
     public static final Placement NONE = new Placement(Map.of(), List.of(), false);
 

@@ -140,7 +140,10 @@ public record Reparent(
      *     operator
      * @param waitingFor null while the reparent makes progress
      */
-    public record Progress(Set<Fact> facts, @Nullable String postPromoteFailure, @Nullable Wait waitingFor) {
+    public record Progress(
+            Set<Fact> facts,
+            @Nullable String postPromoteFailure,
+            @Nullable Wait waitingFor) {
 
         public static final Progress NONE = of();
 

@@ -248,8 +248,9 @@ public record RoleState(long version, Protection protection, MasterState master,
     public RoleState restored() {
         RoleState next = restoredFacts();
         for (HostPort server : all(ServerState::isReplaced)) {
-            next = next.with(server, its -> its.with(Replacement.FENCED)
-                    .withRejoin(of(server).mustRejoin()));
+            next = next.with(
+                    server,
+                    its -> its.with(Replacement.FENCED).withRejoin(of(server).mustRejoin()));
         }
         return next;
     }
@@ -270,12 +271,14 @@ public record RoleState(long version, Protection protection, MasterState master,
                     ? new Verdict.Diverged(
                             Verdict.Cause.RESTORED_GROUP, old.verdict().gtids())
                     : old.verdict().withoutRepair();
-            next = next.with(server, its -> its.with(verdict)
-                    .withId("", old.identity().acceptedGtids())
-                    .with(old.hasUnreviewedLoss() ? old.noLossProof() : NoLossProof.UNPROVEN)
-                    .withIncomplete(old.isIncomplete())
-                    .withRebuild(old.rebuild())
-                    .withMissingSchemas(old.missingSchemas().outdated()));
+            next = next.with(
+                    server,
+                    its -> its.with(verdict)
+                            .withId("", old.identity().acceptedGtids())
+                            .with(old.hasUnreviewedLoss() ? old.noLossProof() : NoLossProof.UNPROVEN)
+                            .withIncomplete(old.isIncomplete())
+                            .withRebuild(old.rebuild())
+                            .withMissingSchemas(old.missingSchemas().outdated()));
         }
         // the master may have accepted writes since, and reused the GTIDs of its lost commits
         MasterState.LostCommits lost = master.lostCommits();
@@ -322,11 +325,13 @@ public record RoleState(long version, Protection protection, MasterState master,
                 && diverged.cause() == Verdict.Cause.DUPLICATE_ID;
         return withEach(servers.keySet(), its -> underNewMaster(its, old, promoted))
                 .withEach(hadSameId ? monitored : List.of(), ServerState::withDuplicateId)
-                .with(promoted, its -> ServerState.INITIAL
-                        .withId(its.identity().id(), its.identity().acceptedGtids())
-                        .withStartsWithAcks(its.startsWithAcks())
-                        .with(its.hasUnreviewedLoss() ? its.noLossProof() : NoLossProof.UNPROVEN)
-                        .withRebuild(rebuild))
+                .with(
+                        promoted,
+                        its -> ServerState.INITIAL
+                                .withId(its.identity().id(), its.identity().acceptedGtids())
+                                .withStartsWithAcks(its.startsWithAcks())
+                                .with(its.hasUnreviewedLoss() ? its.noLossProof() : NoLossProof.UNPROVEN)
+                                .withRebuild(rebuild))
                 .withMasterState(its -> MasterState.INITIAL.withSemiSyncLeftOn(its.isSemiSyncLeftOn()))
                 .with(Protection.UNPROTECTED);
     }

@@ -168,7 +168,8 @@ public record ServerState(
          * @param baseline that count while the new master still had all of this server's transactions; null if unknown
          * @param hasIgnoredReplica whether the failover has assumed that a vanished replica sent no ACK
          */
-        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline, boolean hasIgnoredReplica)
+        record UntilFenced(
+                boolean mayHaveKilledClients, @Nullable Long baseline, boolean hasIgnoredReplica)
                 implements NoLossProof {
             @Override
             public LossFinding finding() {

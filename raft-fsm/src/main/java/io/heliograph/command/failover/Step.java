@@ -18,7 +18,12 @@ import org.jspecify.annotations.Nullable;
  * @param maxLostSeconds the longest period of writes that a {@code DATA_LOSS} step says can be lost; null if it names
  *     none, and below {@link LossOutcome#LEVEL}
  */
-public record Step(long time, Type type, @Nullable Event event, String detail, @Nullable Long maxLostSeconds) {
+public record Step(
+        long time,
+        Type type,
+        @Nullable Event event,
+        String detail,
+        @Nullable Long maxLostSeconds) {
 
     /** Maximum length of a reason or a detail, in characters. */
     public static final int MAX_REASON = 1000;
@@ -128,7 +133,8 @@ public record Step(long time, Type type, @Nullable Event event, String detail, @
         String caller = detail.isEmpty() ? "the operator" : detail;
         return switch (event) {
             case MASTER_PUBLISHED -> detail + " is published as the master";
-            case FENCE_SKIPPED -> "fence skipped: the group's failover limit is reached, and semi-sync fences the old master";
+            case FENCE_SKIPPED ->
+                "fence skipped: the group's failover limit is reached, and semi-sync fences the old master";
             case REBUILD_STARTED -> "rebuild started by " + caller;
             case ABORTED_BY_CALLER -> "aborted by " + caller;
             case ABORTED_BY_PAUSE -> "stopped by a pause, before it had changed anything";

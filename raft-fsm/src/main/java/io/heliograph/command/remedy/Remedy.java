@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * @param lastResort for when the safe step is impossible, or too slow; null for none
  * @param action what the command does; null if no {@link Action.Kind} describes it
  */
-public record Remedy(String step, String command, @Nullable LastResort lastResort, @Nullable Action action) {
+public record Remedy(
+        String step,
+        String command,
+        @Nullable LastResort lastResort,
+        @Nullable Action action) {
 
     public static final Remedy NONE = of("");
 
@@ -20,7 +24,11 @@ public record Remedy(String step, String command, @Nullable LastResort lastResor
      * @param cost what it can lose, or put at risk
      * @param action what the command does; null if no {@link Action.Kind} describes it
      */
-    public record LastResort(String step, String command, String cost, @Nullable Action action) {}
+    public record LastResort(
+            String step,
+            String command,
+            String cost,
+            @Nullable Action action) {}
 
     /**
      * A command as data, so that no program has to parse it. It applies to the cluster that has the problem.

@@ -272,11 +272,13 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
         String group = member.group().subject();
         network.serve(group + APPEND, request -> execute(opened, APPEND, request));
         network.serve(group + CHANGE, request -> execute(opened, CHANGE, request));
-        network.serve(group + BARRIER, request -> commitBarrier(Longs.fromByteArray(request))
-                .thenApply(Longs::toByteArray));
+        network.serve(
+                group + BARRIER,
+                request -> commitBarrier(Longs.fromByteArray(request)).thenApply(Longs::toByteArray));
         network.serve(group + COMMITTED, request -> leaderCommit(opened).thenApply(Longs::toByteArray));
         network.serve(
-                group + TRANSFER, request -> opened.transferLeadership(new String(request, StandardCharsets.UTF_8))
+                group + TRANSFER,
+                request -> opened.transferLeadership(new String(request, StandardCharsets.UTF_8))
                         .thenApply(done -> new byte[0]));
         network.serve(JoinProcedure.ADMIT, request -> opened.admit(request, this::commitBarrier));
         opened.expect(written.getOrDefault(member.group().number(), 0L));
@@ -484,19 +486,22 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
     public MembershipStatus membershipStatus() {
         GroupChecks started = checks;
         return switch (identity.state()) {
-            case MEMBER -> started == null
-                    ? new MembershipStatus(State.JOINING, founding.note())
-                    : new MembershipStatus(State.MEMBER, started.problem());
+            case MEMBER ->
+                started == null
+                        ? new MembershipStatus(State.JOINING, founding.note())
+                        : new MembershipStatus(State.MEMBER, started.problem());
             case JOINING -> joining.status();
-            case REMOVED -> new MembershipStatus(
-                    State.REMOVED,
-                    "this node was removed from its group; to add it again, run 'heliograph member add "
-                            + settings.self() + "', move its data directory away and start it");
-            case SUPERSEDED -> new MembershipStatus(
-                    State.SUPERSEDED,
-                    "this node's group was replaced by one that was restored from a snapshot; to add the node there, run"
-                            + " 'heliograph member add " + settings.self()
-                            + "', move its data directory away and start it");
+            case REMOVED ->
+                new MembershipStatus(
+                        State.REMOVED,
+                        "this node was removed from its group; to add it again, run 'heliograph member add "
+                                + settings.self() + "', move its data directory away and start it");
+            case SUPERSEDED ->
+                new MembershipStatus(
+                        State.SUPERSEDED,
+                        "this node's group was replaced by one that was restored from a snapshot; to add the node there, run"
+                                + " 'heliograph member add " + settings.self()
+                                + "', move its data directory away and start it");
         };
     }
 

@@ -263,6 +263,7 @@ final class MemberLink {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // the same attempt
     private synchronized void forget(CompletableFuture<Connection> lost) {
         if (current == lost) {
             current = null;

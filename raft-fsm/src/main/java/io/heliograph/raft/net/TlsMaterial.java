@@ -150,12 +150,11 @@ public final class TlsMaterial {
     /** Whether the private key matches the public key: verifies a signature. */
     private static boolean isPair(PrivateKey key, PublicKey certified) {
         byte[] text = {1, 2, 3, 4};
-        String algorithm =
-                switch (key.getAlgorithm()) {
-                    case "RSA" -> "SHA256withRSA";
-                    case "EC" -> "SHA256withECDSA";
-                    default -> key.getAlgorithm();
-                };
+        String algorithm = switch (key.getAlgorithm()) {
+            case "RSA" -> "SHA256withRSA";
+            case "EC" -> "SHA256withECDSA";
+            default -> key.getAlgorithm();
+        };
         try {
             Signature signature = Signature.getInstance(algorithm);
             signature.initSign(key);

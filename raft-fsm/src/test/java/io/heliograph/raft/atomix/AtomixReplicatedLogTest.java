@@ -47,8 +47,9 @@ class AtomixReplicatedLogTest {
     Path directory;
 
     private static void awaitCommands(Group group, String id, List<String> expected) {
-        await().atMost(Group.PATIENCE).untilAsserted(() -> assertThat(group.recorders.get(id).commands)
-                .isEqualTo(expected));
+        await().atMost(Group.PATIENCE)
+                .untilAsserted(
+                        () -> assertThat(group.recorders.get(id).commands).isEqualTo(expected));
     }
 
     private static List<String> numbered(int from, int to) {
@@ -133,11 +134,12 @@ class AtomixReplicatedLogTest {
             String leader = group.awaitLeader();
             group.stop(leader);
             // a request on the connection that is being closed has an unknown outcome
-            await().atMost(Group.PATIENCE).until(() -> group.logs
-                    .get(follower)
-                    .send(leader, "any", new byte[0], Duration.ofSeconds(1))
-                    .handle((response, failure) -> RequestFailedException.in(failure) != null)
-                    .join());
+            await().atMost(Group.PATIENCE)
+                    .until(() -> group.logs
+                            .get(follower)
+                            .send(leader, "any", new byte[0], Duration.ofSeconds(1))
+                            .handle((response, failure) -> RequestFailedException.in(failure) != null)
+                            .join());
 
             assertThat(appendOn(group, follower, "after")).isInstanceOf(Committed.class);
             awaitCommands(group, follower, List.of("before", "after"));
@@ -276,8 +278,10 @@ class AtomixReplicatedLogTest {
                     .append(new byte[DurableLog.MAX_COMMAND_BYTES + 1], Duration.ofSeconds(2))
                     .join();
 
-            assertThat(outcome).isInstanceOfSatisfying(Rejected.class, rejected -> assertThat(rejected.reason())
-                    .isEqualTo(Reason.TOO_LARGE));
+            assertThat(outcome)
+                    .isInstanceOfSatisfying(
+                            Rejected.class,
+                            rejected -> assertThat(rejected.reason()).isEqualTo(Reason.TOO_LARGE));
             group.append("after");
             awaitCommands(group, "a", List.of("after"));
         }
@@ -361,8 +365,9 @@ class AtomixReplicatedLogTest {
             assertThat(at.role()).isNotEqualTo(RaftRole.LEADER);
             assertThat(at.leader()).isEmpty();
             assertThat(log.append(new byte[] {'x'}, Duration.ofSeconds(2)).join())
-                    .isInstanceOfSatisfying(Rejected.class, rejected -> assertThat(rejected.reason())
-                            .isEqualTo(Reason.UNAVAILABLE));
+                    .isInstanceOfSatisfying(
+                            Rejected.class,
+                            rejected -> assertThat(rejected.reason()).isEqualTo(Reason.UNAVAILABLE));
         }
     }
 
@@ -556,7 +561,6 @@ class AtomixReplicatedLogTest {
         }
     }
 
-    /** The node could otherwise vote twice in one term. */
     /** The only other node that has the write is down. The restored node's stores contain the write's index. */
     @Test
     void when_an_old_copy_of_a_node_is_started_then_it_rejects_candidates_that_lack_the_writes_in_its_stores()

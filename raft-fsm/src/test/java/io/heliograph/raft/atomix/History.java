@@ -294,7 +294,7 @@ final class History {
     public record Runner(Path scratch) implements LongFunction<String[]> {
         @Override
         public String[] apply(long seed) {
-            Path own = scratch.resolve(String.valueOf(Thread.currentThread().getId()));
+            Path own = scratch.resolve(String.valueOf(Thread.currentThread().threadId()));
             Report report = new History(seed, own).run();
             return new String[] {
                 String.join("\n", report.violations),
@@ -543,38 +543,42 @@ final class History {
             return;
         }
         unanswered.put(command, node.process);
-        time.runAs(node.process, () -> node.log
-                .append(command.getBytes(StandardCharsets.UTF_8), TIMEOUT)
-                .thenAccept(outcome -> {
-                    unanswered.remove(command);
-                    if (node.isRestored()) {
-                        return; // it has joined the other group meanwhile
-                    }
-                    if (outcome instanceof Committed committed) {
-                        report.count("acknowledged writes", 1);
-                        acknowledged(node, committed.index());
-                    } else if (outcome instanceof Rejected) {
-                        report.count("rejected writes", 1);
-                        rejected.add(command);
-                        if (commands.contains(command)) {
-                            violation(command + " is applied, and was rejected");
-                        }
-                    }
-                }));
+        time.runAs(
+                node.process,
+                () -> node.log
+                        .append(command.getBytes(StandardCharsets.UTF_8), TIMEOUT)
+                        .thenAccept(outcome -> {
+                            unanswered.remove(command);
+                            if (node.isRestored()) {
+                                return; // it has joined the other group meanwhile
+                            }
+                            if (outcome instanceof Committed committed) {
+                                report.count("acknowledged writes", 1);
+                                acknowledged(node, committed.index());
+                            } else if (outcome instanceof Rejected) {
+                                report.count("rejected writes", 1);
+                                rejected.add(command);
+                                if (commands.contains(command)) {
+                                    violation(command + " is applied, and was rejected");
+                                }
+                            }
+                        }));
     }
 
     /** After a barrier, a node has applied every write that was acknowledged before. */
     private void awaitBarrier(Node node) {
         long acknowledged = lastAcknowledged;
         if (node.isUp() && !node.isRestored()) {
-            time.runAs(node.process, () -> node.log.barrier(TIMEOUT).whenComplete((index, error) -> {
-                if (error == null && !node.isRestored()) {
-                    report.count("barriers", 1);
-                    if (node.applied < acknowledged) {
-                        violation(node.id + " lacks entry " + acknowledged + " after barrier " + index);
-                    }
-                }
-            }));
+            time.runAs(
+                    node.process,
+                    () -> node.log.barrier(TIMEOUT).whenComplete((index, error) -> {
+                        if (error == null && !node.isRestored()) {
+                            report.count("barriers", 1);
+                            if (node.applied < acknowledged) {
+                                violation(node.id + " lacks entry " + acknowledged + " after barrier " + index);
+                            }
+                        }
+                    }));
         }
     }
 
@@ -916,9 +920,11 @@ final class History {
                 network.setBandwidth(SLOW_LINE);
                 Node leader = voters.get(0);
                 List<CommitOutcome> outcomes = new ArrayList<>();
-                time.runAs(leader.process, () -> leader.log
-                        .append(new byte[3 * MemberMessaging.LARGE_REQUEST_BYTES], TIMEOUT.multipliedBy(3))
-                        .thenAccept(outcomes::add));
+                time.runAs(
+                        leader.process,
+                        () -> leader.log
+                                .append(new byte[3 * MemberMessaging.LARGE_REQUEST_BYTES], TIMEOUT.multipliedBy(3))
+                                .thenAccept(outcomes::add));
                 time.run(3 * TIMEOUT.toNanos());
                 if (!outcomes.stream().allMatch(Committed.class::isInstance) || outcomes.isEmpty()) {
                     violation("a large write is not committed: " + outcomes + state());

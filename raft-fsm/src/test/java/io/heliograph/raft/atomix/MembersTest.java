@@ -530,11 +530,12 @@ class MembersTest {
     }
 
     private static void awaitMembers(Group group, String id, String... members) {
-        await(id).atMost(Group.PATIENCE).untilAsserted(() -> assertThat(
-                        group.logs.get(id).members())
-                .filteredOn(GroupMember::voting)
-                .extracting(GroupMember::id)
-                .containsExactly(members));
+        await(id)
+                .atMost(Group.PATIENCE)
+                .untilAsserted(() -> assertThat(group.logs.get(id).members())
+                        .filteredOn(GroupMember::voting)
+                        .extracting(GroupMember::id)
+                        .containsExactly(members));
     }
 
     private static CommitOutcome change(Group group, MemberChange change) {

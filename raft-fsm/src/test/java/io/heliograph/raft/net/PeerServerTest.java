@@ -86,8 +86,9 @@ class PeerServerTest {
      * the flood, see {@link PeerServer.PendingConnections}.
      */
     private void awaitMember() {
-        await().atMost(Net.PATIENCE).ignoreExceptions().until(() -> result(Net.who(b, "a"))
-                .equals("a"));
+        await().atMost(Net.PATIENCE)
+                .ignoreExceptions()
+                .until(() -> result(Net.who(b, "a")).equals("a"));
     }
 
     private void awaitNoPending() {

@@ -34,8 +34,7 @@ class TlsMaterialTest {
     private static final Instant NOW = Instant.now();
 
     /** Output of {@code openssl ecparam -name prime256v1 -genkey}. */
-    private static final String SEC1 =
-            """
+    private static final String SEC1 = """
             -----BEGIN EC PARAMETERS-----
             BggqhkjOPQMBBw==
             -----END EC PARAMETERS-----
@@ -89,10 +88,7 @@ class TlsMaterialTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     ''                                                                | is not PEM text
                     garbage                                                           | is not PEM text
                     -----BEGIN CERTIFICATE-----                                       | is cut off
@@ -109,10 +105,7 @@ class TlsMaterialTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     garbage                                                                                 | is not PEM text
                     -----BEGIN PRIVATE KEY-----AAAA-----END PRIVATE KEY-----                                | holds no RSA, EC or Ed25519 key
                     -----BEGIN EC PRIVATE KEY-----AAAA-----END EC PRIVATE KEY-----                          | is damaged
@@ -129,9 +122,7 @@ class TlsMaterialTest {
 
     @Test
     void when_an_older_tool_encrypted_the_key_then_it_is_rejected() throws Exception {
-        Files.writeString(
-                files.key(),
-                """
+        Files.writeString(files.key(), """
                 -----BEGIN RSA PRIVATE KEY-----
                 Proc-Type: 4,ENCRYPTED
                 DEK-Info: AES-256-CBC,0123456789ABCDEF

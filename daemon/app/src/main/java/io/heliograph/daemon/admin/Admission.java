@@ -23,22 +23,30 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a server that no administrator has named may join a cluster. An administrator has named its range instead, so a database server or a token only chooses among those addresses.
+ * Decides whether a server that no administrator has named may join a cluster. An administrator has named its range
+ * instead, so a database server or a token only chooses among those addresses.
  *
  * <p>Threads: any. The methods block while servers are probed.
  */
-public record Admission(String nodeId, Supplier<ReplicatedState> state, LiveController controller, WriteService service) {
+public record Admission(
+        String nodeId, Supplier<ReplicatedState> state, LiveController controller, WriteService service) {
 
     /** Checks the ranges that an administrator wants to admit. */
     Decision<ClusterSettings> checkRanges(String alias, ClusterSettings next) {
-        List<AddressRange> before = state.get().clusters().get(alias).flatMap(RegisteredCluster::monitoring).map(each -> each.placement().admitted()).orElse(List.of());
+        List<AddressRange> before = state.get()
+                .clusters()
+                .get(alias)
+                .flatMap(RegisteredCluster::monitoring)
+                .map(each -> each.placement().admitted())
+                .orElse(List.of());
         if (before.containsAll(next.placement().admitted())) {
             return Decision.of(next);
         }
         try (NamedServers.Request unused = controller.named().name(alias, next.kind(), next.servers())) {
             if (!probe(next.kind()).verifies(next.servers().get(0))) {
-                return Decision.conflict("--admit needs verified certificates, and node " + nodeId + " has no ca; set topology."
-                        + next.kind().name().toLowerCase(Locale.ROOT) + ".ca on every node");
+                return Decision.conflict(
+                        "--admit needs verified certificates, and node " + nodeId + " has no ca; set topology."
+                                + next.kind().name().toLowerCase(Locale.ROOT) + ".ca on every node");
             }
         }
         return next.placement().admitted().stream()
@@ -51,11 +59,14 @@ public record Admission(String nodeId, Supplier<ReplicatedState> state, LiveCont
     /** A host in both ranges would get logins that open both clusters. */
     private Optional<String> overlap(String alias, AddressRange range) {
         return state.get().clusters().monitored().stream()
-                .filter(other -> other.monitoring().orElseThrow().placement().admitted().stream().anyMatch(range::overlaps))
+                .filter(other -> other.monitoring().orElseThrow().placement().admitted().stream()
+                        .anyMatch(range::overlaps))
                 .map(RegisteredCluster::alias)
-                .filter(other -> !other.equals(alias) && !(hasOwnLogins(alias) && hasOwnLogins(other) && !controller.hasSameLogins(alias, other)))
+                .filter(other -> !other.equals(alias)
+                        && !(hasOwnLogins(alias) && hasOwnLogins(other) && !controller.hasSameLogins(alias, other)))
                 .findFirst()
-                .map(other -> range + " overlaps a range of " + other + "; separate the ranges, or give both clusters their own logins in topology.clusters");
+                .map(other -> range + " overlaps a range of " + other
+                        + "; separate the ranges, or give both clusters their own logins in topology.clusters");
     }
 
     private boolean hasOwnLogins(String alias) {
@@ -63,21 +74,29 @@ public record Admission(String nodeId, Supplier<ReplicatedState> state, LiveCont
     }
 
     /**
-     * Checks a server with the monitoring login, and returns its status. It must lie in a range, be no other cluster's, and be a read-only replica by its own word and by that of its source.
+     * Checks a server with the monitoring login, and returns its status. It must lie in a range, be no other cluster's,
+     * and be a read-only replica by its own word and by that of its source.
      */
     Decision<ServerStatus> check(RegisteredCluster cluster, HostPort server) {
         String alias = cluster.alias();
         Monitoring monitoring = cluster.monitoring().orElseThrow();
-        Optional<String> obstacle = monitoring.placement().rangeOf(server)
+        Optional<String> obstacle = monitoring
+                .placement()
+                .rangeOf(server)
                 .map(range -> overlap(alias, range))
                 .orElse(Optional.of(server + " lies in no admitted range of " + alias))
-                .or(() -> service.findOtherOwner(alias, server, other -> true).map(other -> server + " is a server of another cluster"));
+                .or(() -> service.findOtherOwner(alias, server, other -> true)
+                        .map(other -> server + " is a server of another cluster"));
         if (obstacle.isPresent()) {
             return Decision.conflict(obstacle.get());
         }
         Outcome<ServerStatus> outcome;
         try (NamedServers.Request unused = controller.named().examine(alias, monitoring.kind(), server)) {
-            outcome = probe(monitoring.kind()).probeOnce(server).thenApply(Outcome::ok).exceptionally(DatabaseProbe::outcomeOf).join();
+            outcome = probe(monitoring.kind())
+                    .probeOnce(server)
+                    .thenApply(Outcome::ok)
+                    .exceptionally(DatabaseProbe::outcomeOf)
+                    .join();
         }
         ServerStatus status = outcome.value();
         if (status == null) {
@@ -87,9 +106,13 @@ public record Admission(String nodeId, Supplier<ReplicatedState> state, LiveCont
         }
         ProbeResult seen = controller.names(cluster, Map.of(server, status)).observe(server, status);
         HostPort source = seen.source();
-        return !seen.isSecondAddress() && source != null && cluster.servers().contains(source) && isReadFrom(monitoring.kind(), source, server)
+        return !seen.isSecondAddress()
+                        && source != null
+                        && cluster.servers().contains(source)
+                        && isReadFrom(monitoring.kind(), source, server)
                 ? Decision.of(status)
-                : Decision.conflict("no server of " + alias + " has " + server + " as its replica; start its replication first");
+                : Decision.conflict(
+                        "no server of " + alias + " has " + server + " as its replica; start its replication first");
     }
 
     private boolean isReadFrom(Monitoring.Kind kind, HostPort source, HostPort replica) {

@@ -1,11 +1,10 @@
 package io.heliograph.daemon.admin;
 
-import java.util.ArrayList;
-import io.heliograph.command.failover.AddressRange;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.FailoverPolicy.Timing;
@@ -16,6 +15,7 @@ import io.heliograph.core.masters.Decision;
 import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -50,8 +50,8 @@ public record ClusterOptions(
         @Nullable Boolean sameDcOnly,
         @Nullable Boolean publishReplicas,
         @Nullable String maxReplicaLag,
-@Nullable List<String> admit,
-@Nullable List<String> binlogClients) {
+        @Nullable List<String> admit,
+        @Nullable List<String> binlogClients) {
 
     static final ClusterOptions NONE = ofServers(null, null);
 
@@ -71,12 +71,29 @@ public record ClusterOptions(
     private static final Duration MAX_REPLICA_LAG = Duration.ofDays(1);
     private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
-    private static final Pattern BINLOG_CLIENT = Pattern.compile("(?!%@%$)(%|[^\\p{Cntrl}%]{1,128})@(%|[A-Za-z0-9.:_-]{1,255})");
+    private static final Pattern BINLOG_CLIENT =
+            Pattern.compile("(?!%@%$)(%|[^\\p{Cntrl}%]{1,128})@(%|[A-Za-z0-9.:_-]{1,255})");
 
     /** Only the options that describe the servers. */
     static ClusterOptions ofServers(@Nullable String kind, @Nullable Map<HostPort, @Nullable String> dataCentres) {
         return new ClusterOptions(
-                kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+                kind,
+                dataCentres,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null,
+                null);
     }
 
     /** Every option, also those that have their default. */
@@ -103,8 +120,10 @@ public record ClusterOptions(
                 settings.publishesReplicas(),
                 Durations.shortText(
                         settings.publishesReplicas() ? settings.maxReplicaLagMillis() : DEFAULT_REPLICA_LAG_MILLIS),
-settings.placement().admitted().stream().map(AddressRange::toString).toList(),
-settings.placement().binlogClients());
+                settings.placement().admitted().stream()
+                        .map(AddressRange::toString)
+                        .toList(),
+                settings.placement().binlogClients());
     }
 
     static ClusterOptions withoutDefaults(ClusterSettings settings) {
@@ -126,8 +145,8 @@ settings.placement().binlogClients());
                 unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()),
                 unlessEqual(all.publishReplicas(), defaults.publishReplicas()),
                 unlessEqual(all.maxReplicaLag(), defaults.maxReplicaLag()),
-unlessEqual(all.admit(), defaults.admit()),
-unlessEqual(all.binlogClients(), defaults.binlogClients()));
+                unlessEqual(all.admit(), defaults.admit()),
+                unlessEqual(all.binlogClients(), defaults.binlogClients()));
     }
 
     private static <T> @Nullable T unlessEqual(@Nullable T value, @Nullable T byDefault) {
@@ -302,7 +321,11 @@ unlessEqual(all.binlogClients(), defaults.binlogClients()));
                             + undeclared.get(0)
                             + "@DC to the servers (--server), where DC is that server's data centre");
         }
-        return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly, ranges,
+        return new Placement(
+                merged,
+                serverList("prefer", prefer, current.preferred(), servers),
+                isSameDcOnly,
+                ranges,
                 binlogClients == null ? current.binlogClients() : checkClients(binlogClients));
     }
 
@@ -328,7 +351,8 @@ unlessEqual(all.binlogClients(), defaults.binlogClients()));
     private static List<String> checkClients(List<String> given) {
         for (String client : given) {
             if (!BINLOG_CLIENT.matcher(client).matches()) {
-                throw new InvalidField("binlogClients", "should be USER@HOST, with % for either of them, not '" + client + "'");
+                throw new InvalidField(
+                        "binlogClients", "should be USER@HOST, with % for either of them, not '" + client + "'");
             }
         }
         return limited("binlogClients", given);

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
  * Registers, configures and removes clusters. Adding and configuring are idempotent, so that configuration management
  * can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
  *
- * <p>The node logs in to the servers of a patch, so the caller must have checked that an administrator has sent it, or must use {@link #applyWithinRanges}.
+ * <p>The node logs in to the servers of a patch, so the caller must have checked that an administrator has sent it, or
+ * must use {@link #applyWithinRanges}.
  *
  * <p>Threads: any. The methods block until their writes have an outcome.
  */
@@ -92,7 +93,10 @@ public record ClusterSetup(
         return new Admission(nodeId, state, controller, service);
     }
 
-    /** As {@link #apply}, for a patch that {@link SettingsPatch#staysWithin} the ranges, from a caller who is no administrator. */
+    /**
+     * As {@link #apply}, for a patch that {@link SettingsPatch#staysWithin} the ranges, from a caller who is no
+     * administrator.
+     */
     public WriteOutcome applyWithinRanges(RegisteredCluster cluster, SettingsPatch patch) {
         Decision<?> checked = Decision.of(cluster);
         for (HostPort server : patch.added()) {
@@ -247,7 +251,9 @@ public record ClusterSetup(
                         .withAutoRebuild(next.policy().isAutoRebuild())
                         .equals(next.policy());
         // the warning ends with the server that such a replica reads from
-        List<String> leftBehind = next.servers().containsAll(cluster.servers()) ? List.of() : controller.unmonitoredReplicas().warnings(cluster);
+        List<String> leftBehind = next.servers().containsAll(cluster.servers())
+                ? List.of()
+                : controller.unmonitoredReplicas().warnings(cluster);
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, isForced)
                 : service.configure(cluster, next);
@@ -257,7 +263,8 @@ public record ClusterSetup(
                 : outcome;
         return outcome instanceof WriteOutcome.Committed done
                 ? done.with(hasSameServers ? List.of() : loginWarnings(cluster.alias(), next, prober.apply(next)))
-                        .with(dataCentreWarnings(cluster.alias(), current, next)).with(leftBehind)
+                        .with(dataCentreWarnings(cluster.alias(), current, next))
+                        .with(leftBehind)
                 : outcome;
     }
 

@@ -1,7 +1,5 @@
 package io.heliograph.daemon.admin;
 
-import java.util.stream.Stream;
-import io.heliograph.command.failover.Placement;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -10,6 +8,7 @@ import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.FailoverRestrictions;
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.command.failover.RoleState;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteOutcome;
@@ -22,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * {@code cluster configure}.
  */
 @JsonInclude(Include.NON_NULL)
-public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped ClusterOptions options) {
+public record Declaration(
+        @Nullable List<HostPort> servers, @JsonUnwrapped ClusterOptions options) {
 
     private static final Declaration UNMONITORED = new Declaration(null, ClusterOptions.NONE);
 
@@ -68,7 +69,8 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
     }
 
     /**
-     * Returns the declared settings with the servers that the cluster has in the declared ranges, instead of those that are declared there. Discovery and automation change them.
+     * Returns the declared settings with the servers that the cluster has in the declared ranges, instead of those that
+     * are declared there. Discovery and automation change them.
      *
      * @param current null for an unmonitored cluster
      * @throws IllegalArgumentException if too few or too many servers result
@@ -79,10 +81,14 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
             return declared;
         }
         List<HostPort> servers = Stream.concat(
-                        declared.servers().stream().filter(server -> wanted.rangeOf(server).isEmpty()),
-                        current.servers().stream().filter(server -> wanted.rangeOf(server).isPresent()))
+                        declared.servers().stream()
+                                .filter(server -> wanted.rangeOf(server).isEmpty()),
+                        current.servers().stream()
+                                .filter(server -> wanted.rangeOf(server).isPresent()))
                 .toList();
-        return ClusterOptions.NONE.applyTo(declared, servers).orElseThrow(refusal -> new IllegalArgumentException(refusal.message()));
+        return ClusterOptions.NONE
+                .applyTo(declared, servers)
+                .orElseThrow(refusal -> new IllegalArgumentException(refusal.message()));
     }
 
     /**

@@ -63,7 +63,10 @@ public record Declarations(
      *
      * @param initialMaster published if the cluster is new, and cannot be monitored; null for none
      */
-    public record Overrides(boolean isForced, boolean acceptsUnboundedLoss, @Nullable HostPort initialMaster) {}
+    public record Overrides(
+            boolean isForced,
+            boolean acceptsUnboundedLoss,
+            @Nullable HostPort initialMaster) {}
 
     /**
      * Checks a declaration, and finds the master of a new cluster. Changes nothing.
@@ -74,24 +77,39 @@ public record Declarations(
     public Decision<Plan> plan(
             String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
         return setup.names()
-                .check(alias, Stream.concat(Stream.ofNullable(overrides.initialMaster()), Stream.ofNullable(declared).flatMap(each -> each.servers().stream())).toList())
+                .check(
+                        alias,
+                        Stream.concat(
+                                        Stream.ofNullable(overrides.initialMaster()),
+                                        Stream.ofNullable(declared).flatMap(each -> each.servers().stream()))
+                                .toList())
                 .flatMap(checked -> planChecked(alias, known, declared, overrides))
-                .map(plan -> new Plan(plan.master(), plan.isOnlyPublished(), () -> setup.names().registering(alias, plan.write())));
+                .map(plan -> new Plan(
+                        plan.master(),
+                        plan.isOnlyPublished(),
+                        () -> setup.names().registering(alias, plan.write())));
     }
 
     private Decision<Plan> planChecked(
             String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
         HostPort initial = overrides.initialMaster();
         if (declared == null && known == null) {
-            return Decision.of(initial == null ? new Plan(null, () -> service.append(new Command.DeclareCluster(alias))) : publishOnly(alias, initial, List.of()));
+            return Decision.of(
+                    initial == null
+                            ? new Plan(null, () -> service.append(new Command.DeclareCluster(alias)))
+                            : publishOnly(alias, initial, List.of()));
         } else if (declared == null) {
             return planChange(Objects.requireNonNull(known), null, overrides);
         }
-        return setup.checkHooks(known == null ? FailoverPolicy.NONE : known.policy(), declared, overrides.acceptsUnboundedLoss())
+        return setup.checkHooks(
+                        known == null ? FailoverPolicy.NONE : known.policy(),
+                        declared,
+                        overrides.acceptsUnboundedLoss())
                 .flatMap(checked -> setup.admission().checkRanges(alias, checked))
-                .flatMap(checked -> known == null || (initial != null && known.monitoring().isEmpty())
-                        ? planFirstMonitoring(alias, known, checked, overrides)
-                        : planChange(known, checked, overrides));
+                .flatMap(checked ->
+                        known == null || (initial != null && known.monitoring().isEmpty())
+                                ? planFirstMonitoring(alias, known, checked, overrides)
+                                : planChange(known, checked, overrides));
     }
 
     private Plan publishOnly(String alias, HostPort master, List<String> warnings) {
@@ -111,7 +129,8 @@ public record Declarations(
      * Registration changes nothing if another caller has published a master since the probes; the settings then apply
      * to that cluster.
      */
-    private Decision<Plan> planFirstMonitoring(String alias, @Nullable RegisteredCluster known, ClusterSettings declared, Overrides overrides) {
+    private Decision<Plan> planFirstMonitoring(
+            String alias, @Nullable RegisteredCluster known, ClusterSettings declared, Overrides overrides) {
         Map<HostPort, ProbeResult> probes = probe(alias, declared);
         List<String> failures = failures(alias, declared, probes);
         HostPort initial = overrides.initialMaster();
@@ -130,12 +149,19 @@ public record Declarations(
         }
         // the file may be older than a failover
         Optional<String> contradiction = probes.entrySet().stream()
-                .filter(probe -> known == null && probe.getValue().isReachable() && probe.getValue().writable() != probe.getKey().equals(initial))
-                .map(probe -> "the initial master is " + initial + ", but " + probe.getKey() + (probe.getValue().writable() ? " is writable" : " is read-only"))
+                .filter(probe -> known == null
+                        && probe.getValue().isReachable()
+                        && probe.getValue().writable() != probe.getKey().equals(initial))
+                .map(probe -> "the initial master is " + initial + ", but " + probe.getKey()
+                        + (probe.getValue().writable() ? " is writable" : " is read-only"))
                 .findFirst();
         return contradiction.isPresent()
-                ? noMaster(Stream.concat(contradiction.stream(), failures.stream()).toList())
-                : Decision.of(publishOnly(alias, known == null ? initial : known.master().address(), List.of("it is published, but not monitored: " + failures.get(0))));
+                ? noMaster(
+                        Stream.concat(contradiction.stream(), failures.stream()).toList())
+                : Decision.of(publishOnly(
+                        alias,
+                        known == null ? initial : known.master().address(),
+                        List.of("it is published, but not monitored: " + failures.get(0))));
     }
 
     /**
@@ -204,7 +230,10 @@ public record Declarations(
             return Map.of();
         }
         try (NamedServers.Request unused = controller.named().name(alias, declared.kind(), declared.servers())) {
-            return preflights.find(declared.kind(), List.of(), declared.servers(), List.of()).join().servers();
+            return preflights
+                    .find(declared.kind(), List.of(), declared.servers(), List.of())
+                    .join()
+                    .servers();
         }
     }
 
@@ -212,7 +241,8 @@ public record Declarations(
     private List<String> failures(String alias, ClusterSettings declared, Map<HostPort, ProbeResult> probes) {
         List<HostPort> servers = declared.servers();
         if (!controller.kinds().contains(declared.kind())) {
-            return List.of("node " + nodeId + " has no login; set topology." + name(declared.kind()) + " in its configuration");
+            return List.of("node " + nodeId + " has no login; set topology." + name(declared.kind())
+                    + " in its configuration");
         }
         // a server that does not respond may be writable, too
         List<String> failures = servers.stream()
@@ -225,7 +255,9 @@ public record Declarations(
                 .toList();
         boolean hasError = declared.kind() == Monitoring.Kind.MYSQL
                 && probes.values().stream().anyMatch(probe -> probe.state() == ProbeResult.State.FAILED);
-        Stream<String> advice = hasError ? Stream.of("to see what the servers lack, run heliograph doctor -f FILE " + alias) : Stream.of();
+        Stream<String> advice = hasError
+                ? Stream.of("to see what the servers lack, run heliograph doctor -f FILE " + alias)
+                : Stream.of();
         return Stream.concat(failures.stream(), advice).toList();
     }
 
@@ -261,7 +293,9 @@ public record Declarations(
         List<String> strays = declared.servers().stream()
                 // the limit ends a cycle
                 .filter(server -> Stream.iterate(
-                                server, Objects::nonNull, each -> replicas.getOrDefault(each, ProbeResult.NOT_PROBED)
+                                server,
+                                Objects::nonNull,
+                                each -> replicas.getOrDefault(each, ProbeResult.NOT_PROBED)
                                         .source())
                         .limit(probes.size())
                         .noneMatch(master::equals))

@@ -9,7 +9,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** From where and to where an operator wants to move a master. A null field allows any. */
-public record MasterMove(@Nullable HostPort from, @Nullable String fromDataCentre, @Nullable HostPort to, @Nullable String toDataCentre) {
+public record MasterMove(
+        @Nullable HostPort from,
+        @Nullable String fromDataCentre,
+        @Nullable HostPort to,
+        @Nullable String toDataCentre) {
 
     public static final MasterMove ANY = new MasterMove(null, null, null, null);
 
@@ -22,12 +26,18 @@ public record MasterMove(@Nullable HostPort from, @Nullable String fromDataCentr
         HostPort master = cluster.master().address();
         String dataCentre = cluster.dataCentreOf(master).orElse(null);
         if (fromDataCentre != null && dataCentre == null) {
-            return Decision.conflict("the data centre of the master " + master + " is not declared; run heliograph cluster configure " + cluster.alias() + " --server " + master + "@DC");
+            return Decision.conflict(
+                    "the data centre of the master " + master + " is not declared; run heliograph cluster configure "
+                            + cluster.alias() + " --server " + master + "@DC");
         }
-        boolean isElsewhere = (from != null && !isMaster.test(from)) || (fromDataCentre != null && !fromDataCentre.equals(dataCentre));
-        boolean hasArrived = (to != null && isMaster.test(to)) || (toDataCentre != null && toDataCentre.equals(dataCentre));
-        return Decision.of(Optional.of("the master of " + cluster.alias() + " is " + master + (dataCentre == null ? "" : " in " + dataCentre))
-                .filter(unused -> (isElsewhere || hasArrived) && !cluster.isChangingMaster() && !cluster.isWithdrawn()));
+        boolean isElsewhere = (from != null && !isMaster.test(from))
+                || (fromDataCentre != null && !fromDataCentre.equals(dataCentre));
+        boolean hasArrived =
+                (to != null && isMaster.test(to)) || (toDataCentre != null && toDataCentre.equals(dataCentre));
+        return Decision.of(Optional.of("the master of " + cluster.alias() + " is " + master
+                        + (dataCentre == null ? "" : " in " + dataCentre))
+                .filter(unused ->
+                        (isElsewhere || hasArrived) && !cluster.isChangingMaster() && !cluster.isWithdrawn()));
     }
 
     /** Returns the replicas that the data centres allow; empty if none is named. */
@@ -40,11 +50,13 @@ public record MasterMove(@Nullable HostPort from, @Nullable String fromDataCentr
         List<HostPort> replicas = cluster.servers().stream()
                 .filter(server -> !server.equals(cluster.master().address()))
                 .filter(server -> cluster.dataCentreOf(server)
-                        .filter(name -> !name.equals(fromDataCentre) && (toDataCentre == null || name.equals(toDataCentre)))
+                        .filter(name ->
+                                !name.equals(fromDataCentre) && (toDataCentre == null || name.equals(toDataCentre)))
                         .isPresent())
                 .toList();
         return replicas.isEmpty()
-                ? Decision.conflict(cluster.alias() + " has no replica that is declared to be " + (toDataCentre == null ? "outside " + fromDataCentre : "in " + toDataCentre))
+                ? Decision.conflict(cluster.alias() + " has no replica that is declared to be "
+                        + (toDataCentre == null ? "outside " + fromDataCentre : "in " + toDataCentre))
                 : Decision.of(replicas);
     }
 }

@@ -1,12 +1,5 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.failover.db.ServerStatus;
-import io.heliograph.failover.topology.SemiSyncReplicas;
-import io.heliograph.failover.topology.Replicas;
-import io.heliograph.failover.model.ClusterView;
-import io.heliograph.failover.model.ProbeResult;
-import java.util.Objects;
-import java.util.Map;
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.SemiSync;
@@ -14,13 +7,20 @@ import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.config.Durations;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
+import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.ConditionText;
 import io.heliograph.failover.explain.TimelineText;
+import io.heliograph.failover.model.ClusterView;
+import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.topology.Replicas;
+import io.heliograph.failover.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -74,18 +74,27 @@ public final class Pauses {
      *
      * @param probes recent ones; empty if this node has no login
      */
-    public static Command guarded(Command.Pause maintenance, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
+    public static Command guarded(
+            Command.Pause maintenance, RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
         HostPort server = Objects.requireNonNull(maintenance.server());
         ClusterView view = Replicas.view(cluster, probes);
         ServerStatus master = view.get(cluster.master().address()).server();
-        List<HostPort> senders = probes.isEmpty() ? cluster.roles().semiSyncSet() : SemiSyncReplicas.acknowledging(cluster, view).toList();
+        List<HostPort> senders = probes.isEmpty()
+                ? cluster.roles().semiSyncSet()
+                : SemiSyncReplicas.acknowledging(cluster, view).toList();
         int required = cluster.policy().isLossless()
                 ? cluster.policy().ackWait().requiredAcks()
                 : master.isSemiSyncMaster() ? master.requiredAcks() : 0;
         // a member of the set that is not connected may still hold the only copy of a write
-        boolean isNeeded = senders.contains(server) || (cluster.roles().of(server).isInSemiSyncSet() && view.isReachable(server) && !view.isReachable(cluster.master().address()));
+        boolean isNeeded = senders.contains(server)
+                || (cluster.roles().of(server).isInSemiSyncSet()
+                        && view.isReachable(server)
+                        && !view.isReachable(cluster.master().address()));
         return isNeeded && required > 0
-                ? new Command.BeginMaintenance(maintenance, senders.stream().filter(other -> !other.equals(server)).toList(), required)
+                ? new Command.BeginMaintenance(
+                        maintenance,
+                        senders.stream().filter(other -> !other.equals(server)).toList(),
+                        required)
                 : maintenance;
     }
 
@@ -93,7 +102,8 @@ public final class Pauses {
     public static List<String> warnings(RegisteredCluster cluster, Command.Pause pause) {
         HostPort master = cluster.master().address();
         return master.equals(pause.server()) && pause.until() > pause.decidedAt()
-                ? List.of(master + " is the master, and gets no automatic failover during its maintenance; to avoid an outage, run heliograph switchover "
+                ? List.of(master
+                        + " is the master, and gets no automatic failover during its maintenance; to avoid an outage, run heliograph switchover "
                         + cluster.alias() + " --from " + master)
                 : List.of();
     }

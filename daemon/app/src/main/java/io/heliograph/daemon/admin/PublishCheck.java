@@ -127,7 +127,9 @@ public final class PublishCheck {
     }
 
     private Optional<RegisteredCluster> monitored(String alias) {
-        return state.get().clusters().named(alias).filter(cluster -> cluster.monitoring()
-                .isPresent());
+        return state.get()
+                .clusters()
+                .named(alias)
+                .filter(cluster -> cluster.monitoring().isPresent());
     }
 }

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.admin;
 
-import java.util.stream.Stream;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.heliograph.command.failover.AddressRange;
@@ -19,11 +18,13 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for unmonitored replicas on every node. The leader adds those that pass the {@link Admission}, as {@code cluster configure --server} would.
+ * Looks for unmonitored replicas on every node. The leader adds those that pass the {@link Admission}, as {@code
+ * cluster configure --server} would.
  *
  * <p>Threads: one at a time.
  */
@@ -40,13 +41,16 @@ public final class ReplicaDiscovery {
     private final ClusterSetup setup;
     private final BooleanSupplier isLeader;
 
-    private final Cache<HostPort, Boolean> attempted = CacheBuilder.newBuilder().expireAfterWrite(Duration.ofSeconds(15)).build();
+    private final Cache<HostPort, Boolean> attempted =
+            CacheBuilder.newBuilder().expireAfterWrite(Duration.ofSeconds(15)).build();
 
     /** Why each server was last refused, so that the log says it once. */
-    private final Cache<HostPort, String> refusals = CacheBuilder.newBuilder().expireAfterAccess(Duration.ofMinutes(10)).build();
+    private final Cache<HostPort, String> refusals =
+            CacheBuilder.newBuilder().expireAfterAccess(Duration.ofMinutes(10)).build();
 
     /** The last state in which each server in a range was a known member. */
-    private final Cache<HostPort, RegisteredCluster> memberships = CacheBuilder.newBuilder().expireAfterAccess(Duration.ofDays(1)).build();
+    private final Cache<HostPort, RegisteredCluster> memberships =
+            CacheBuilder.newBuilder().expireAfterAccess(Duration.ofDays(1)).build();
 
     public ReplicaDiscovery(ClusterSetup setup, BooleanSupplier isLeader) {
         this.setup = setup;
@@ -62,13 +66,25 @@ public final class ReplicaDiscovery {
                 monitoring.known().forEach(known -> memberships.put(known.server(), cluster));
             }
         }
-        controller.unmonitoredReplicas()
-                .refresh(clusters, alias -> controller.status(alias).filter(status -> status.conditions().isEmpty()).isPresent())
+        controller
+                .unmonitoredReplicas()
+                .refresh(
+                        clusters,
+                        alias -> controller
+                                .status(alias)
+                                .filter(status -> status.conditions().isEmpty())
+                                .isPresent())
                 .forEach(this::discover);
     }
 
     private void discover(String alias, List<Reader> readers) {
-        List<AddressRange> ranges = setup.state().get().clusters().get(alias).flatMap(RegisteredCluster::monitoring).map(each -> each.placement().admitted()).orElse(List.of());
+        List<AddressRange> ranges = setup.state()
+                .get()
+                .clusters()
+                .get(alias)
+                .flatMap(RegisteredCluster::monitoring)
+                .map(each -> each.placement().admitted())
+                .orElse(List.of());
         if (ranges.isEmpty() || !isLeader.getAsBoolean()) {
             return;
         }
@@ -77,15 +93,24 @@ public final class ReplicaDiscovery {
                 .distinct()
                 .flatMap(ReplicationAccounts::resolve)
                 .flatMap(address -> ranges.stream()
-                        .flatMap(range -> Stream.of(new HostPort(address, range.port())).filter(range::contains)))
-                .filter(server -> setup.state().get().clusters().monitoring(server).findAny().isEmpty() && attempted.getIfPresent(server) == null)
+                        .flatMap(range ->
+                                Stream.of(new HostPort(address, range.port())).filter(range::contains)))
+                .filter(server -> setup.state()
+                                .get()
+                                .clusters()
+                                .monitoring(server)
+                                .findAny()
+                                .isEmpty()
+                        && attempted.getIfPresent(server) == null)
                 .limit(ATTEMPTS_PER_CLUSTER)
                 .toList();
         for (HostPort server : candidates) {
             ReplicatedState state = setup.state().get();
             state.clusters()
                     .get(alias)
-                    .filter(cluster -> cluster.monitoring().isPresent() && !cluster.isChangingMaster() && !state.isPausedByRestore())
+                    .filter(cluster -> cluster.monitoring().isPresent()
+                            && !cluster.isChangingMaster()
+                            && !state.isPausedByRestore())
                     .ifPresent(cluster -> admit(cluster, server));
         }
     }
@@ -101,7 +126,8 @@ public final class ReplicaDiscovery {
         if (outcome instanceof WriteOutcome.Committed) {
             LOG.info("Admitted the replica {} to {}", server, cluster.alias());
         } else if (outcome instanceof WriteOutcome.Refusal refusal) {
-            String reason = refusal instanceof WriteOutcome.Refused refused && !refused.problems().isEmpty()
+            String reason = refusal instanceof WriteOutcome.Refused refused
+                            && !refused.problems().isEmpty()
                     ? String.join("; ", refused.problems())
                     : refusal.message();
             if (!reason.equals(refusals.asMap().put(server, reason))) {
@@ -113,6 +139,7 @@ public final class ReplicaDiscovery {
     /** A removed server keeps replicating until it is shut down. */
     private boolean wasRemoved(HostPort server, ServerStatus status) {
         RegisteredCluster before = memberships.getIfPresent(server);
-        return before != null && status.isSameRun(KnownServers.knownFromLog(before).getOrDefault(server, ServerStatus.UNKNOWN));
+        return before != null
+                && status.isSameRun(KnownServers.knownFromLog(before).getOrDefault(server, ServerStatus.UNKNOWN));
     }
 }

@@ -1,10 +1,10 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.command.failover.Placement;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.json.InvalidField;
@@ -59,12 +59,18 @@ public record SettingsPatch(
 
     /** Whether it only adds and removes servers that lie in these ranges, in the data centres of those. */
     public boolean staysWithin(Placement ranges) {
-        Map<HostPort, @Nullable String> declared = requireNonNullElse(options.dataCentres(), Map.<HostPort, @Nullable String>of());
+        Map<HostPort, @Nullable String> declared =
+                requireNonNullElse(options.dataCentres(), Map.<HostPort, @Nullable String>of());
         return !stopsMonitoring()
                 && options.equals(ClusterOptions.ofServers(null, options.dataCentres()))
-                && Stream.concat(added().stream(), removed().stream()).allMatch(server -> ranges.rangeOf(server).isPresent())
-                && declared.entrySet().stream().allMatch(each -> added().contains(each.getKey())
-                        && ranges.rangeOf(each.getKey()).orElseThrow().dataCentre().equals(each.getValue()));
+                && Stream.concat(added().stream(), removed().stream())
+                        .allMatch(server -> ranges.rangeOf(server).isPresent())
+                && declared.entrySet().stream()
+                        .allMatch(each -> added().contains(each.getKey())
+                                && ranges.rangeOf(each.getKey())
+                                        .orElseThrow()
+                                        .dataCentre()
+                                        .equals(each.getValue()));
     }
 
     List<HostPort> removed() {

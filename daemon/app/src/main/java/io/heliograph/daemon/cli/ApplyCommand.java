@@ -71,7 +71,9 @@ final class ApplyCommand extends ClientCommand {
                     + " Their keys stay in the stores, unless you add --delete-keys.")
     boolean prune;
 
-    @Option(names = "--delete-keys", description = "Also delete the cluster's keys from every store. This needs --prune.")
+    @Option(
+            names = "--delete-keys",
+            description = "Also delete the cluster's keys from every store. This needs --prune.")
     boolean deleteKeys;
 
     @Option(
@@ -115,7 +117,8 @@ final class ApplyCommand extends ClientCommand {
 
         List<ObjectNode> reports = new ArrayList<>(forEach(
                 wanted.clusters.keySet(),
-                (alias, report) -> declare(isDiffOnly ? null : api, alias, wanted.withAdmitted(alias, current(alias)), taken, report)));
+                (alias, report) -> declare(
+                        isDiffOnly ? null : api, alias, wanted.withAdmitted(alias, current(alias)), taken, report)));
         Map<String, String> stranded =
                 owners(failed(reports).map(report -> report.path("alias").asText()), wanted::declaration);
         reports.addAll(forEach(pruned, (alias, report) -> remove(api, alias, stranded, report)));
@@ -246,9 +249,11 @@ final class ApplyCommand extends ClientCommand {
         JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
         report.put("master", response.path("master").textValue());
         addChangesAndWarnings(response, report);
-        boolean isOnlyPublished = !declaration.isEmpty() && response.path("publishedOnly").asBoolean();
+        boolean isOnlyPublished =
+                !declaration.isEmpty() && response.path("publishedOnly").asBoolean();
         if (isOnlyPublished) {
-            report.put("result", known(alias).hasNonNull("master") ? "unchanged" : "added").remove("difference");
+            report.put("result", known(alias).hasNonNull("master") ? "unchanged" : "added")
+                    .remove("difference");
         }
         return !isOnlyPublished;
     }
@@ -287,7 +292,9 @@ final class ApplyCommand extends ClientCommand {
                             + alias);
         }
         if (!dryRun) {
-            addChangesAndWarnings(send(api, "DELETE", ClusterCommand.path(alias) + (deleteKeys ? "?deleteKeys=true" : ""), ""), report);
+            addChangesAndWarnings(
+                    send(api, "DELETE", ClusterCommand.path(alias) + (deleteKeys ? "?deleteKeys=true" : ""), ""),
+                    report);
         }
         report.put("result", "removed");
     }
@@ -347,12 +354,15 @@ final class ApplyCommand extends ClientCommand {
             String result = report.path("result").asText();
             String master = ClusterText.suffix("; master ", report.path("master"));
             String remark = report.path("waiting").asBoolean() ? "; waits for its first publish" : master;
-            String keys = !report.hasNonNull("master") ? "" : deleteKeys ? ", with its keys" : "; its keys stay in the stores";
+            String keys = !report.hasNonNull("master")
+                    ? ""
+                    : deleteKeys ? ", with its keys" : "; its keys stay in the stores";
             switch (result) {
                 case "failed" -> printLine(alias + (dryRun ? ": would fail" : ": failed"));
                 case "unchanged" -> {}
-                default -> printLine(alias + ": " + (dryRun ? "would be " : "") + result
-                        + (result.equals("removed") ? keys : remark));
+                default ->
+                    printLine(alias + ": " + (dryRun ? "would be " : "") + result
+                            + (result.equals("removed") ? keys : remark));
             }
             report.path("difference").forEach(line -> printLine("  " + line.asText()));
             report.path("serverChanges").forEach(line -> printLine("  " + line.asText()));

@@ -181,9 +181,10 @@ abstract class ClientCommand extends CliCommand {
         }
         Optional<LocalNodeAccess> local = LocalNodeAccess.find(console().environment())
                 .filter(node -> node.members().containsAll(nodes));
-        Optional<String> authorization = authorization().or(() -> local.filter(node -> own.isEmpty())
-                .flatMap(LocalNodeAccess::tokenFile)
-                .map(file -> ClientCredentials.bearer(file, "the token of this machine's node")));
+        Optional<String> authorization = authorization()
+                .or(() -> local.filter(node -> own.isEmpty())
+                        .flatMap(LocalNodeAccess::tokenFile)
+                        .map(file -> ClientCredentials.bearer(file, "the token of this machine's node")));
         Optional<Path> trusted = file("ca", command -> command.ca).or(() -> local.flatMap(LocalNodeAccess::ca));
         return new ClientCredentials(authorization, new HttpsFiles(trusted, own, ownKey));
     }

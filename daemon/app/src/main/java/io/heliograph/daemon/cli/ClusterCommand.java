@@ -1,14 +1,14 @@
 package io.heliograph.daemon.cli;
 
-import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -42,7 +42,10 @@ final class ClusterCommand {
                         + " date. This fails if the node has no quorum.")
         boolean consistent;
 
-        @Option(names = "--data-centre", paramLabel = "DC", description = "List only the clusters whose master is declared to be in this data centre.")
+        @Option(
+                names = "--data-centre",
+                paramLabel = "DC",
+                description = "List only the clusters whose master is declared to be in this data centre.")
         @Nullable
         String dataCentre;
 
@@ -54,7 +57,15 @@ final class ClusterCommand {
             }
             return print(clusters, () -> {
                 Table table = new Table(
-                        List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "DC", "READINESS", "STATE", "CONDITION"),
+                        List.of(
+                                "ALIAS",
+                                "MASTER",
+                                "REVISION",
+                                "AUTO-FAILOVER",
+                                "DC",
+                                "READINESS",
+                                "STATE",
+                                "CONDITION"),
                         "STATE");
                 clusters.forEach(cluster -> table.row(
                         cluster.path("alias").asText(),
@@ -70,7 +81,9 @@ final class ClusterCommand {
         }
 
         private static String dataCentreOf(JsonNode cluster) {
-            return cluster.at("/monitoring/dataCentres").path(cluster.path("master").asText()).asText();
+            return cluster.at("/monitoring/dataCentres")
+                    .path(cluster.path("master").asText())
+                    .asText();
         }
 
         private static String readiness(JsonNode readiness) {
@@ -133,7 +146,10 @@ final class ClusterCommand {
 
         @Override
         public Integer call() {
-            return write("POST", path(alias) + "/rename", new RequestBody().put("alias", newAlias).text());
+            return write(
+                    "POST",
+                    path(alias) + "/rename",
+                    new RequestBody().put("alias", newAlias).text());
         }
     }
 

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.cli.terminal.CliException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +11,7 @@ import io.heliograph.core.config.ConfigurationSource;
 import io.heliograph.core.config.Section;
 import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.net.HostPort;
@@ -51,7 +51,7 @@ final class ClustersFile {
     /** The servers of a stand-in cluster, for the checks that must not depend on the servers in the file. */
     private static final List<String> STAND_INS = List.of("a.invalid:1", "b.invalid:1");
 
-    /** {@link Declaration#canonical} declarations by alias, in the order of the file. */
+    /** {@link #canonical} declarations by alias, in the order of the file. */
     final Map<String, ObjectNode> clusters = new LinkedHashMap<>();
 
     /** Servers that may belong to several clusters. */
@@ -97,14 +97,17 @@ final class ClustersFile {
         return Objects.requireNonNull(clusters.get(alias));
     }
 
-    /** The declaration with the servers that the cluster now has in its ranges; see {@link Declaration#withAdmitted}. */
+    /**
+     * The declaration with the servers that the cluster now has in its ranges; see {@link Declaration#withAdmitted}.
+     */
     ObjectNode withAdmitted(String alias, JsonNode current) {
         if (!declaration(alias).has("admit") || current.isEmpty()) {
             return declaration(alias);
         }
         try {
             return (ObjectNode) Json.tree(Declaration.of(Declaration.withAdmitted(
-                    settings(declaration(alias)).orElseThrow(), settings((ObjectNode) current).orElse(null))));
+                    settings(declaration(alias)).orElseThrow(),
+                    settings((ObjectNode) current).orElse(null))));
         } catch (IllegalArgumentException e) {
             throw CliException.refused(String.valueOf(e.getMessage()));
         }
@@ -122,12 +125,14 @@ final class ClustersFile {
         List<String> addresses = RequestBody.addresses(servers);
         ObjectNode declaration =
                 new RequestBody().list(SERVERS, addresses).dataCentres(servers).json();
-        block.text(INITIAL_MASTER).flatMap(text -> address(block, INITIAL_MASTER, text, text)).ifPresent(master -> {
-            initialMasters.put(alias, master);
-            if (!addresses.isEmpty() && !addresses.contains(master)) {
-                block.problem(INITIAL_MASTER, "should be one of the servers");
-            }
-        });
+        block.text(INITIAL_MASTER)
+                .flatMap(text -> address(block, INITIAL_MASTER, text, text))
+                .ifPresent(master -> {
+                    initialMasters.put(alias, master);
+                    if (!addresses.isEmpty() && !addresses.contains(master)) {
+                        block.problem(INITIAL_MASTER, "should be one of the servers");
+                    }
+                });
         if (addresses.isEmpty() && block.keys().stream().anyMatch(key -> !key.equals(INITIAL_MASTER))) {
             block.problem(
                     SERVERS, "should list the master and its replicas; an unmonitored cluster is {}, without settings");

@@ -21,8 +21,7 @@ final class CompletionCommand extends CliCommand {
      * Picocli completes only words that are known beforehand, so this function runs first, and asks the nodes for the
      * aliases. It never passes them to {@code compgen}, which would execute a command substitution in one.
      */
-    private static final String ALIASES =
-            """
+    private static final String ALIASES = """
 
             _complete_heliograph_with_aliases() {
               local word="${COMP_WORDS[COMP_CWORD]}" name rest

@@ -59,18 +59,21 @@ final class HelpPage {
     static Optional<String> topic(Help root, String name) {
         CommandSpec command = root.commandSpec();
         return switch (name) {
-            case "connection" -> Optional.of("Options of every command that sends requests to a node:\n"
-                    + arguments(root, List.of(), options(command, CONNECTION::contains))
-                    + "\nSet their defaults in ~/.config/heliograph/cli.yaml, with the keys endpoints, token-file, ca,\n"
-                    + "certificate and key.\n");
-            case "exit-codes" -> Optional.of(
-                    "Exit codes:\n" + root.exitCodeList()
-                            + "\nstatus --check has the exit codes of a monitoring plugin instead; see heliograph status --help.\n");
-            case "orchestrator-client" -> Optional.of("Usage: heliograph -c COMMAND [OPTION...]\n"
-                    + arguments(
-                            root,
-                            List.of(),
-                            options(command, each -> !CONNECTION.contains(each) && !GENERAL.contains(each))));
+            case "connection" ->
+                Optional.of("Options of every command that sends requests to a node:\n"
+                        + arguments(root, List.of(), options(command, CONNECTION::contains))
+                        + "\nSet their defaults in ~/.config/heliograph/cli.yaml, with the keys endpoints, token-file, ca,\n"
+                        + "certificate and key.\n");
+            case "exit-codes" ->
+                Optional.of(
+                        "Exit codes:\n" + root.exitCodeList()
+                                + "\nstatus --check has the exit codes of a monitoring plugin instead; see heliograph status --help.\n");
+            case "orchestrator-client" ->
+                Optional.of("Usage: heliograph -c COMMAND [OPTION...]\n"
+                        + arguments(
+                                root,
+                                List.of(),
+                                options(command, each -> !CONNECTION.contains(each) && !GENERAL.contains(each))));
             default -> Optional.empty();
         };
     }

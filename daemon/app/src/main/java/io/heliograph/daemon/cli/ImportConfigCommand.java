@@ -109,8 +109,9 @@ final class ImportConfigCommand extends CliCommand {
         }
         if (target == null) {
             text.toString().lines().forEach(this::printLine);
-            result.secrets().keySet().stream().sorted().forEach(name -> console()
-                    .printNote(name + " was not written; use --to"));
+            result.secrets().keySet().stream()
+                    .sorted()
+                    .forEach(name -> console().printNote(name + " was not written; use --to"));
             if (result.tokens() != null) {
                 console().printNote("tokens.yaml was not written; use --to");
             }

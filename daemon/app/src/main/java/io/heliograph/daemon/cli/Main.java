@@ -232,14 +232,20 @@ public final class Main extends ClientCommand {
     }
 
     private static CliException explain(Exception failure) {
-        if (failure instanceof CliException known) {
-            return known;
-        } else if (failure instanceof ConfigurationException) {
-            return CliException.usage(String.valueOf(failure.getMessage()));
-        } else if (failure instanceof StartupException startup) {
-            return new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
+        switch (failure) {
+            case CliException known -> {
+                return known;
+            }
+            case ConfigurationException _ -> {
+                return CliException.usage(String.valueOf(failure.getMessage()));
+            }
+            case StartupException startup -> {
+                return new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
+            }
+            default -> {
+                return CliException.refused("unexpected error: " + failure);
+            }
         }
-        return CliException.refused("unexpected error: " + failure);
     }
 
     private static int invalidUsage(ParameterException failure, Console console) {

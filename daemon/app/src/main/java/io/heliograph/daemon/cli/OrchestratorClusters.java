@@ -1,11 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.failover.db.Flavor;
-import java.util.Set;
-import java.util.Optional;
-import java.util.LinkedHashSet;
-import java.util.LinkedHashMap;
-import java.util.Comparator;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -15,11 +9,16 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.orchestrator.OrchestratorImport;
+import io.heliograph.failover.db.Flavor;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
-import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -94,11 +93,13 @@ final class OrchestratorClusters {
             try {
                 Command.checkAlias(alias);
                 boolean hasAlias = !alias.equals(name);
-                JsonNode instances = list((hasAlias ? "/api/cluster/alias/" : "/api/cluster/") + ApiClient.encoded(alias));
+                JsonNode instances =
+                        list((hasAlias ? "/api/cluster/alias/" : "/api/cluster/") + ApiClient.encoded(alias));
                 ObjectNode declaration = declaration(instances, text -> note(alias, text));
-                masterOf(instances, name).ifPresentOrElse(
-                        master -> declaration.put("initialMaster", master.toString()),
-                        () -> note(alias, "orchestrator knows no master"));
+                masterOf(instances, name)
+                        .ifPresentOrElse(
+                                master -> declaration.put("initialMaster", master.toString()),
+                                () -> note(alias, "orchestrator knows no master"));
                 clusters.put(alias, declaration);
                 if (!hasAlias) {
                     note(alias, "has no alias; give it one with heliograph cluster rename");
@@ -113,14 +114,18 @@ final class OrchestratorClusters {
         noteGlobalState();
         noteIfSet(HOOKS, "not carried over; set up hooks and notifications for these before the first switchover: ");
         noteIfSet(RESTRICTIONS, "not carried over, so these no longer restrict a failover: ");
-        return new OrchestratorImport.Result(ClustersFile.yaml(ClustersFile.document(clusters)), mergedNotes(), Map.of(), null);
+        return new OrchestratorImport.Result(
+                ClustersFile.yaml(ClustersFile.document(clusters)), mergedNotes(), Map.of(), null);
     }
 
     /** Of two co-masters, the writable one. */
     private static Optional<HostPort> masterOf(JsonNode instances, String clusterName) {
-        return instances.valueStream()
-                .filter(instance -> !isReplica(instance) || instance.path("IsCoMaster").asBoolean())
-                .min(Comparator.<JsonNode, Boolean>comparing(instance -> instance.path("ReadOnly").asBoolean())
+        return instances
+                .valueStream()
+                .filter(instance ->
+                        !isReplica(instance) || instance.path("IsCoMaster").asBoolean())
+                .min(Comparator.<JsonNode, Boolean>comparing(
+                                instance -> instance.path("ReadOnly").asBoolean())
                         .thenComparing(instance -> !address(instance).toString().equals(clusterName)))
                 .map(OrchestratorClusters::address);
     }
@@ -167,7 +172,8 @@ final class OrchestratorClusters {
                     + ", is not carried over; after apply, run heliograph maintenance " + server + " --for TIME");
         }
         if (!instance.path("IsLastCheckValid").asBoolean(true)) {
-            note.accept("has a server that orchestrator cannot reach; until all respond, apply only publishes the master");
+            note.accept(
+                    "has a server that orchestrator cannot reach; until all respond, apply only publishes the master");
         }
         if (instance.path("PromotionRule").asText().equals("must")) {
             note.accept("the rule must of " + server + " has become prefer, so another server can be promoted");
@@ -202,7 +208,10 @@ final class OrchestratorClusters {
         if (instances.size() < 2) {
             note.accept("has no replica, so its master is only published");
             return ApiClient.object();
-        } else if (instances.valueStream().map(instance -> instance.path("Version").asText()).anyMatch(version -> !version.isEmpty() && !Flavor.of(version).isSupported())) {
+        } else if (instances
+                .valueStream()
+                .map(instance -> instance.path("Version").asText())
+                .anyMatch(version -> !version.isEmpty() && !Flavor.of(version).isSupported())) {
             note.accept("has a version that Heliograph cannot monitor, so its master is only published");
             return ApiClient.object();
         }
@@ -228,8 +237,8 @@ final class OrchestratorClusters {
             switch (isIgnored ? "must_not" : instance.path("PromotionRule").asText()) {
                 case "must_not" -> declaration.withArrayProperty("noPromote").add(server);
                 case "must", "prefer" -> declaration.withArrayProperty("prefer").add(server);
-                case "prefer_not" -> note.accept(
-                        "the rule prefer_not of " + server + " has no counterpart; prefer the other servers");
+                case "prefer_not" ->
+                    note.accept("the rule prefer_not of " + server + " has no counterpart; prefer the other servers");
                 default -> {}
             }
         }

@@ -65,10 +65,10 @@ record OrchestratorCommands(Main options) {
     JsonNode run(String command) {
         return switch (command) {
             case SUBMIT -> submit();
-            case "raft-leader" -> readLeader(
-                    "raft-leader", leader -> !leader.asText().isEmpty());
-            case "raft-leader-hostname" -> readLeader(
-                    "health", health -> !leaderHostname(health).isEmpty());
+            case "raft-leader" ->
+                readLeader("raft-leader", leader -> !leader.asText().isEmpty());
+            case "raft-leader-hostname" ->
+                readLeader("health", health -> !leaderHostname(health).isEmpty());
             case "raft-health" -> read("raft-health");
             case "raft-elect-leader" -> electLeader(required(options.hostname, command, "--hostname"));
             case "clusters", "clusters-alias" -> read("clusters-info");
@@ -78,36 +78,39 @@ record OrchestratorCommands(Main options) {
             case "which-cluster-instances" -> read("cluster/" + ApiClient.encoded(hint(command)));
             case "which-cluster-osc-replicas" -> read("cluster-osc-replicas/" + ApiClient.encoded(hint(command)));
             case "forget-cluster" -> forget(hint(command));
-            case "set-cluster-alias" -> setAlias(
-                    required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
+            case "set-cluster-alias" ->
+                setAlias(required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
             case "which-api" -> TextNode.valueOf(leadersEndpoint() + "/api");
             case "api" -> any(required(options.path, command, "--path"));
-            default -> throw CliException.usage(
-                    "-c supports " + KNOWN + ", not '" + command + "'; " + OrchestratorReplacements.adviceFor(command));
+            default ->
+                throw CliException.usage("-c supports " + KNOWN + ", not '" + command + "'; "
+                        + OrchestratorReplacements.adviceFor(command));
         };
     }
 
     /** The output of orchestrator-client for a response. */
     List<String> lines(String command, JsonNode response) {
         return switch (command) {
-            case SUBMIT -> response.path("Details")
-                    .valueStream()
-                    .map(entry -> entry.path("Key").asText() + ":"
-                            + entry.path("Value").asText())
-                    .toList();
+            case SUBMIT ->
+                response.path("Details")
+                        .valueStream()
+                        .map(entry -> entry.path("Key").asText() + ":"
+                                + entry.path("Value").asText())
+                        .toList();
             case "raft-leader", "raft-health", "which-api" -> List.of(response.asText());
             case "raft-leader-hostname" -> List.of(leaderHostname(response));
             case "raft-elect-leader" -> List.of(response.path("Details").asText());
-            case "clusters" -> response.valueStream()
-                    .map(cluster -> cluster.path("ClusterName").asText())
-                    .toList();
-            case "clusters-alias" -> response.valueStream()
-                    .map(cluster -> cluster.path("ClusterName").asText() + ","
-                            + cluster.path("ClusterAlias").asText())
-                    .toList();
-            case "all-clusters-masters", "which-cluster-instances", "which-cluster-osc-replicas" -> response.valueStream()
-                    .map(OrchestratorCommands::key)
-                    .toList();
+            case "clusters" ->
+                response.valueStream()
+                        .map(cluster -> cluster.path("ClusterName").asText())
+                        .toList();
+            case "clusters-alias" ->
+                response.valueStream()
+                        .map(cluster -> cluster.path("ClusterName").asText() + ","
+                                + cluster.path("ClusterAlias").asText())
+                        .toList();
+            case "all-clusters-masters", "which-cluster-instances", "which-cluster-osc-replicas" ->
+                response.valueStream().map(OrchestratorCommands::key).toList();
             case "which-cluster" -> List.of(response.path("ClusterName").asText());
             case "which-cluster-alias" -> List.of(response.path("ClusterAlias").asText());
             case "which-cluster-master" -> List.of(key(response));
@@ -131,9 +134,10 @@ record OrchestratorCommands(Main options) {
         ApiClient api = apiWithoutNotes();
         JsonNode written = write(api, "POST", (hint == null ? "/v1" : clusterPath(api, hint)) + "/submit", "");
         ArrayNode entries = ApiClient.texts(List.of());
-        written.path("entries").forEach(entry -> entries.addObject()
-                .put("Key", entry.path("key").asText())
-                .put("Value", entry.path("value").asText()));
+        written.path("entries")
+                .forEach(entry -> entries.addObject()
+                        .put("Key", entry.path("key").asText())
+                        .put("Value", entry.path("value").asText()));
         return ok("Submitted " + entries.size() + " masters", entries);
     }
 

@@ -121,7 +121,10 @@ abstract class PauseCommand extends WriteCommand {
                         "End the maintenance now. If the server is a dead master, its failover can start at once.")
         boolean end;
 
-        @Option(names = "--force", description = "Override the checks whose error message offers --force. Writes can then stop, or have only one copy.")
+        @Option(
+                names = "--force",
+                description =
+                        "Override the checks whose error message offers --force. Writes can then stop, or have only one copy.")
         boolean force;
 
         @Option(
@@ -152,7 +155,8 @@ abstract class PauseCommand extends WriteCommand {
             }
             String path = isDataCentre()
                     ? "/v1/maintenance/" + ApiClient.encoded(server.substring(1))
-                    : ClusterCommand.path(cluster == null ? clusterOf(server) : cluster) + "/maintenance/" + ApiClient.encoded(server);
+                    : ClusterCommand.path(cluster == null ? clusterOf(server) : cluster) + "/maintenance/"
+                            + ApiClient.encoded(server);
             return end
                     ? write("DELETE", path, "")
                     : write(
@@ -160,7 +164,9 @@ abstract class PauseCommand extends WriteCommand {
                             path,
                             new RequestBody()
                                     .put("for", duration)
-                                    .put("reason", reason).flag("force", force).text());
+                                    .put("reason", reason)
+                                    .flag("force", force)
+                                    .text());
         }
 
         private boolean isDataCentre() {

@@ -34,12 +34,11 @@ final class RejoinCommand extends ClientCommand {
                             new RequestBody().put("server", server).text());
         }
         if (!printedAsJson(response)) {
-            String state =
-                    switch (response.path("outcome").asText()) {
-                        case "unchanged" -> " already replicates from ";
-                        case "pending" -> " will be attached, when its maintenance or the pause has ended, to ";
-                        default -> " replicates from ";
-                    };
+            String state = switch (response.path("outcome").asText()) {
+                case "unchanged" -> " already replicates from ";
+                case "pending" -> " will be attached, when its maintenance or the pause has ended, to ";
+                default -> " replicates from ";
+            };
             printLine(response.path("server").asText()
                     + state
                     + response.path("master").asText());

@@ -37,7 +37,9 @@ final class RequestBody {
 
     /** {@code @DC} goes into the field whose name continues with {@code DataCentre}. */
     RequestBody serverOrDataCentre(String field, @Nullable String value) {
-        return value != null && value.startsWith("@") ? put(field + "DataCentre", value.substring(1)) : put(field, value);
+        return value != null && value.startsWith("@")
+                ? put(field + "DataCentre", value.substring(1))
+                : put(field, value);
     }
 
     RequestBody flag(String field, boolean isSet) {

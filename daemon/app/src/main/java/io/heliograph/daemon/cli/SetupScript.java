@@ -75,8 +75,7 @@ final class SetupScript {
      * and quotes it in its error. On the master, it turns {@code NO_BACKSLASH_ESCAPES} and {@code ANSI_QUOTES} off,
      * which the string literals rely on.
      */
-    private static final String MASTER_ONLY =
-            """
+    private static final String MASTER_ONLY = """
             set session sql_mode = if(concat(@@global.read_only) in ('0', 'OFF') and not exists (select 1 from information_schema.processlist \
             where command = 'Slave_IO' or state = 'Waiting for source to send event'), '', 'run this on the writable master')""";
 
@@ -84,8 +83,7 @@ final class SetupScript {
      * Ends the script in the same way on a replica, and on a master. On a read-only server, a dump thread can be left
      * over from a test of the login.
      */
-    private static final String NEW_SERVER_ONLY =
-            """
+    private static final String NEW_SERVER_ONLY = """
             set session sql_mode = if(not exists (select 1 from information_schema.processlist \
             where command = 'Slave_IO' or state = 'Waiting for source to send event' \
             or (command like 'Binlog Dump%' and concat(@@global.read_only) in ('0', 'OFF'))), \
@@ -96,8 +94,7 @@ final class SetupScript {
      * sort as none, {@code ANY}, {@code X509}, {@code SPECIFIED}. The master looks it up, because a node may be unable
      * to, or may lie.
      */
-    private static final String FIND_REQUIRE =
-            """
+    private static final String FIND_REQUIRE = """
             set @require = (select case cast(ssl_type as binary) when '' then 'none' when 'ANY' then 'ssl' when 'X509' then 'x509' \
             else concat_ws(' and ', if(length(x509_subject), concat('subject ', quote(x509_subject)), null), \
             if(length(x509_issuer), concat('issuer ', quote(x509_issuer)), null), \

@@ -1,8 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import picocli.CommandLine.Parameters;
-import org.jspecify.annotations.Nullable;
-import java.util.Locale;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
@@ -11,9 +8,12 @@ import io.heliograph.daemon.cli.terminal.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** {@code heliograph status}. */
 @Command(
@@ -74,23 +74,30 @@ final class StatusCommand extends ClientCommand {
     /** Follows the Nagios plugin API: one line of output, and exit codes 0 to 3. */
     private int check() {
         JsonNode status = read(api());
-        return judge(status, status.at("/headline/severity").asText(), status.at("/headline/text").asText());
+        return judge(
+                status,
+                status.at("/headline/severity").asText(),
+                status.at("/headline/text").asText());
     }
 
     private int checkCluster(String name) {
-        JsonNode cluster = api().get(ClusterCommand.path(name), each -> each.path("quorum").asBoolean());
+        JsonNode cluster =
+                api().get(ClusterCommand.path(name), each -> each.path("quorum").asBoolean());
         if (!cluster.path("quorum").asBoolean()) {
             return judge(cluster, "unknown", "the node has no quorum");
         }
-        String title = cluster.at("/problems/0/title").asText(name + " has the master " + cluster.path("master").asText());
+        String title = cluster.at("/problems/0/title")
+                .asText(name + " has the master " + cluster.path("master").asText());
         return judge(cluster, cluster.path("severity").asText("ok"), title);
     }
 
     private int judge(JsonNode subject, String severity, String text) {
         int problems = subject.path("problems").size();
         if (!printedAsJson(subject)) {
-            console().printCheck(severity.toUpperCase(Locale.ROOT) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
-                    + ": " + text + (problems == 0 ? "" : ProblemText.summary(subject.at("/problems/0"))));
+            console()
+                    .printCheck(severity.toUpperCase(Locale.ROOT)
+                            + (problems > 1 ? " (1 of " + problems + " problems)" : "") + ": " + text
+                            + (problems == 0 ? "" : ProblemText.summary(subject.at("/problems/0"))));
         }
         int result = CHECK_RESULTS.indexOf(severity);
         return result < 0 ? ExitCodes.CHECK_UNKNOWN : result;
@@ -122,8 +129,9 @@ final class StatusCommand extends ClientCommand {
                     + " more problems; see heliograph status --check --output json");
         }
         status.path("pauses").forEach(pause -> notes.add("PAUSED: " + pause.asText()));
-        problems.valueStream().limit(MAX_PROBLEMS).forEach(each -> ProblemText.lines(each, api)
-                .forEach(this::printLine));
+        problems.valueStream()
+                .limit(MAX_PROBLEMS)
+                .forEach(each -> ProblemText.lines(each, api).forEach(this::printLine));
         notes.forEach(this::printLine);
         if (!notes.isEmpty()) {
             out().println();

@@ -251,11 +251,12 @@ final class TokenCommand implements Callable<Integer> {
                 caller.set("clusters", ApiClient.texts(token.clusters()));
                 caller.put("inFile", true);
             });
-            new TreeMap<>(known.certificates()).forEach((subject, caller) -> list.addObject()
-                    .put("name", caller.name())
-                    .put("role", caller.role().word())
-                    .put("certificate", subject)
-                    .put("inFile", true));
+            new TreeMap<>(known.certificates())
+                    .forEach((subject, caller) -> list.addObject()
+                            .put("name", caller.name())
+                            .put("role", caller.role().word())
+                            .put("certificate", subject)
+                            .put("inFile", true));
             return list;
         }
     }

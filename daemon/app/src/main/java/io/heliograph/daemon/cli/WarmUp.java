@@ -27,8 +27,7 @@ final class WarmUp {
     private static final String HOST = "127.10.0.8";
 
     /** A store of each type. None is reachable. */
-    private static final String STORES =
-            """
+    private static final String STORES = """
             stores:
               - { name: consul, type: consul, url: "http://127.0.0.1:1" }
               - { name: zookeeper, type: zookeeper, connect: "127.0.0.1:1" }

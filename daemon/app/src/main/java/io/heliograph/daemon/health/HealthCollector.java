@@ -197,8 +197,9 @@ public final class HealthCollector {
         return query.broadcast(request, TIMEOUT).thenCombineAsync(comparison, (responses, compared) -> {
             List<Response> received =
                     responses.values().stream().flatMap(Optional::stream).toList();
-            progress.recordQuery(before, id -> received.stream()
-                    .anyMatch(each -> each.status().id().equals(id)));
+            progress.recordQuery(
+                    before,
+                    id -> received.stream().anyMatch(each -> each.status().id().equals(id)));
             received.forEach(each -> peers.recordResponse(each.status().id()));
             List<ActiveCondition> own = ownConditions(received);
             List<NodeHealth> nodes = responses.entrySet().stream()
@@ -333,7 +334,9 @@ public final class HealthCollector {
             lines.add(ReadinessText.paused(state.pause()) + "; see what its end would do with " + Commands.RESUME_ALL
                     + " --dry-run");
         }
-        new TreeMap<>(state.dataCentreMaintenance()).forEach((name, terms) -> lines.add("the data centre " + name + " is in maintenance " + ReadinessText.terms(terms)));
+        new TreeMap<>(state.dataCentreMaintenance())
+                .forEach((name, terms) ->
+                        lines.add("the data centre " + name + " is in maintenance " + ReadinessText.terms(terms)));
         for (RegisteredCluster cluster : state.clusters().monitored()) {
             cluster.restrictions().pauses().stream()
                     .filter(pause -> pause.until() > now)

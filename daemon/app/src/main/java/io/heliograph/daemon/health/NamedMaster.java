@@ -52,14 +52,13 @@ public record NamedMaster(
 
     /** The condition of a cluster for the state {@link State#OLD}. */
     ActiveCondition condition(String alias, HostPort current) {
-        String finding =
-                switch (evidence) {
-                    case READ -> "names " + master + " for " + alias + ", as read from the store " + path();
-                    case CONFIRMED, LAST_KNOWN -> "was last known to name " + master + " for " + alias
-                            + ", in the store " + path();
-                    case UNKNOWN -> "has not confirmed the master of " + alias + ", and the value in the store "
-                            + path() + " is unknown";
-                };
+        String finding = switch (evidence) {
+            case READ -> "names " + master + " for " + alias + ", as read from the store " + path();
+            case CONFIRMED, LAST_KNOWN ->
+                "was last known to name " + master + " for " + alias + ", in the store " + path();
+            case UNKNOWN ->
+                "has not confirmed the master of " + alias + ", and the value in the store " + path() + " is unknown";
+        };
         Remedy remedy = Remedy.of(
                 "Make sure that "
                         + (master == null

@@ -29,9 +29,10 @@ final class StateMismatch {
     /** By alias, the condition of each cluster that one of the nodes does not deliver. */
     static Map<String, ActiveCondition> ofHolds(List<NodeHealth> nodes) {
         Map<String, Map<String, String>> masters = new TreeMap<>();
-        nodes.stream().flatMap(node -> node.holds().stream()).forEach(hold -> masters.computeIfAbsent(
-                        hold.alias(), alias -> new TreeMap<>())
-                .putAll(hold.masters()));
+        nodes.stream()
+                .flatMap(node -> node.holds().stream())
+                .forEach(hold -> masters.computeIfAbsent(hold.alias(), alias -> new TreeMap<>())
+                        .putAll(hold.masters()));
         Map<String, ActiveCondition> conditions = new TreeMap<>();
         masters.forEach((alias, byNode) -> conditions.put(alias, ofHold(alias, byNode)));
         return conditions;
@@ -72,7 +73,9 @@ final class StateMismatch {
     }
 
     private static Optional<ActiveCondition> condition(List<String> facts) {
-        return facts.stream().findFirst().map(first -> ActiveCondition.of(Condition.STATE_MISMATCH, first, REFILL)
-                .withFacts(facts.subList(1, facts.size())));
+        return facts.stream()
+                .findFirst()
+                .map(first -> ActiveCondition.of(Condition.STATE_MISMATCH, first, REFILL)
+                        .withFacts(facts.subList(1, facts.size())));
     }
 }

@@ -72,7 +72,8 @@ public record Deployment(
      * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, if it has one
      * @param trustsServerKeys {@code topology.mysql.trust-server-keys}
      */
-    public record DatabaseTrust(DatabaseEncryption tls, @Nullable Path ca, boolean trustsServerKeys) {}
+    public record DatabaseTrust(
+            DatabaseEncryption tls, @Nullable Path ca, boolean trustsServerKeys) {}
 
     /**
      * @param raft address for Raft connections
@@ -414,8 +415,7 @@ public record Deployment(
                # - { name: consul, type: consul, url: "http://127.0.0.1:8500", token-file: consul.token }
                # - { name: zk, type: zookeeper, connect: "srv-a,srv-b:12181,srv-c", auth-file: zk.login }
                # - { name: inventory, type: jdbc, url: "jdbc:mariadb://127.0.0.1/meta", user: helio, password-file: db.password }
-               """
-                .formatted(
+               """.formatted(
                         self.id(),
                         quoted(group),
                         self.id(),

@@ -224,9 +224,12 @@ public final class Metrics implements DeliveryMetrics {
      * @param expiry called for each scrape; empty if unknown
      */
     public void watchCertificate(String use, Supplier<Optional<Instant>> expiry) {
-        Gauge.builder("heliograph.certificate.expiry.timestamp.seconds", expiry, source -> source.get()
-                        .map(at -> (double) at.getEpochSecond())
-                        .orElse(Double.NaN))
+        Gauge.builder(
+                        "heliograph.certificate.expiry.timestamp.seconds",
+                        expiry,
+                        source -> source.get()
+                                .map(at -> (double) at.getEpochSecond())
+                                .orElse(Double.NaN))
                 .description("Expiry time of the certificate in seconds since 1970")
                 .tags("use", use)
                 .strongReference(true)
@@ -341,12 +344,13 @@ public final class Metrics implements DeliveryMetrics {
 
     private void updateProblems(Health now) {
         problems.register(
-                rowsOf(now.problems().stream().map(problem -> tagsOf(problem)
-                        .and(
-                                "node",
-                                nameOf(problem, Subject.Type.NODE),
-                                "store",
-                                problem.subject().store()))),
+                rowsOf(now.problems().stream()
+                        .map(problem -> tagsOf(problem)
+                                .and(
+                                        "node",
+                                        nameOf(problem, Subject.Type.NODE),
+                                        "store",
+                                        problem.subject().store()))),
                 true);
         clusterConditions.register(
                 rowsOf(now.problems().stream()

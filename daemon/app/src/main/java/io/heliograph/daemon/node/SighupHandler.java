@@ -34,7 +34,7 @@ public final class SighupHandler {
                     });
             Object before = signal.getMethod("handle", signal, handler)
                     .invoke(null, signal.getConstructor(String.class).newInstance("HUP"), proxy);
-            if (before == handler.getField("SIG_IGN").get(null)) {
+            if (handler.getField("SIG_IGN").get(null).equals(before)) {
                 // Java keeps ignoring a signal that was ignored when it started, without an error
                 LOG.warn("SIGHUP is ignored because the process was started that way, for example by nohup;"
                         + " use POST /v1/reload to reload the configuration");

@@ -45,14 +45,18 @@ public final class StartupException extends Exception {
             }
         }
         String message = String.valueOf(failure.getMessage());
-        if (failure instanceof CorruptLogException) {
-            return new StartupException(FailStop.CORRUPTED_DATA, message, failure);
-        } else if (failure instanceof NotBootstrappedException) {
-            return new StartupException(FailStop.NOT_BOOTSTRAPPED, message, failure);
-        } else if (failure instanceof RuntimeException bug) {
-            throw bug;
+        switch (failure) {
+            case CorruptLogException _ -> {
+                return new StartupException(FailStop.CORRUPTED_DATA, message, failure);
+            }
+            case NotBootstrappedException _ -> {
+                return new StartupException(FailStop.NOT_BOOTSTRAPPED, message, failure);
+            }
+            case RuntimeException bug -> throw bug;
+            default -> {
+                return new StartupException(1, context + message, failure);
+            }
         }
-        return new StartupException(1, context + message, failure);
     }
 
     private static StartupException accessDenied(AccessDeniedException denied, Path dataDir) {

@@ -184,13 +184,12 @@ final class Outbox {
     }
 
     private static ObjectNode message(List<Event> events) {
-        String title =
-                switch (events.get(0).priority()) {
-                    case CRITICAL -> " critical conditions:";
-                    case MASTER_CHANGE -> " master changes:";
-                    case WARNING -> " warnings:";
-                    case RESOLVED -> " recoveries:";
-                };
+        String title = switch (events.get(0).priority()) {
+            case CRITICAL -> " critical conditions:";
+            case MASTER_CHANGE -> " master changes:";
+            case WARNING -> " warnings:";
+            case RESOLVED -> " recoveries:";
+        };
         return JsonNodeFactory.instance
                 .objectNode()
                 .put(

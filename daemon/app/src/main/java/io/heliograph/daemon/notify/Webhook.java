@@ -242,11 +242,12 @@ final class Webhook implements Receiver {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         return switch (form) {
             case EVENT -> event;
-            case SLACK -> body.put(
-                    "text",
-                    forChat(text)
-                            + (link.isEmpty() ? "" : "\n" + link)
-                            + (runbook.isEmpty() ? "" : "\nRunbook: " + runbook));
+            case SLACK ->
+                body.put(
+                        "text",
+                        forChat(text)
+                                + (link.isEmpty() ? "" : "\n" + link)
+                                + (runbook.isEmpty() ? "" : "\nRunbook: " + runbook));
             case TEAMS -> {
                 ObjectNode card = body.put("type", "message")
                         .putArray("attachments")

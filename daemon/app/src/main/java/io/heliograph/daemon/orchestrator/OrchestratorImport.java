@@ -78,7 +78,11 @@ public final class OrchestratorImport {
      * @param secrets contents of secret files by name; they belong next to the configuration file
      * @param tokens content of {@code tokens.yaml}, next to the configuration file; null when it is not needed
      */
-    public record Result(String yaml, List<String> notes, Map<String, String> secrets, @Nullable Tokens tokens) {
+    public record Result(
+            String yaml,
+            List<String> notes,
+            Map<String, String> secrets,
+            @Nullable Tokens tokens) {
         /** Omits the secrets. */
         @Override
         public String toString() {

@@ -35,9 +35,8 @@ public final class OrchestratorReplacements {
             case "end-downtime", "end-maintenance" -> "heliograph maintenance SERVER --end";
             case "disable-global-recoveries" -> "heliograph pause --for TIME";
             case "enable-global-recoveries" -> "heliograph resume";
-            case "start-replica",
-                    "reattach-replica",
-                    "reattach-replica-master-host" -> "heliograph rejoin ALIAS SERVER";
+            case "start-replica", "reattach-replica", "reattach-replica-master-host" ->
+                "heliograph rejoin ALIAS SERVER";
             case "gtid-errant-reset-master", "gtid-errant-inject-empty" -> "the remedy that " + SHOW + " prints";
             case "can-replicate-from", "can-replicate-from-gtid" -> "heliograph doctor ALIAS";
             case "check-global-recoveries", "replication-analysis", "downtimed" -> "heliograph status";
@@ -63,9 +62,10 @@ public final class OrchestratorReplacements {
                     "enable-semi-sync-replica",
                     "disable-semi-sync-master",
                     "disable-semi-sync-replica" -> "the SQL statement on that server";
-            default -> command.matches("(relocate|repoint|move|match|take)(-.*)?")
-                    ? "CHANGE REPLICATION SOURCE on the replica, or CHANGE MASTER on MariaDB"
-                    : "";
+            default ->
+                command.matches("(relocate|repoint|move|match|take)(-.*)?")
+                        ? "CHANGE REPLICATION SOURCE on the replica, or CHANGE MASTER on MariaDB"
+                        : "";
         };
     }
 }

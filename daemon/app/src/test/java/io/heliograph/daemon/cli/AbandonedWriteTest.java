@@ -51,8 +51,9 @@ class AbandonedWriteTest {
         String cookie = exchange.getRequestHeaders().getFirst("Cookie");
         if (method.equals("GET")) {
             Reply reply = node.client.get(path);
-            reply.headers().allValues("Set-Cookie").forEach(value -> exchange.getResponseHeaders()
-                    .add("Set-Cookie", value));
+            reply.headers()
+                    .allValues("Set-Cookie")
+                    .forEach(value -> exchange.getResponseHeaders().add("Set-Cookie", value));
             byte[] response = reply.body().getBytes(UTF_8);
             exchange.sendResponseHeaders(reply.status(), response.length);
             exchange.getResponseBody().write(response);

@@ -124,8 +124,7 @@ class ApplyCommandTest {
 
     @Test
     void when_a_file_has_many_errors_then_all_are_reported_with_their_lines_and_nothing_changes() {
-        Run run = applyText(
-                """
+        Run run = applyText("""
                 clusters:
                   fine: {}
                   orders:
@@ -209,9 +208,7 @@ class ApplyCommandTest {
 
         String exported = done("cluster export").out();
 
-        assertThat(exported)
-                .isEqualTo(
-                        """
+        assertThat(exported).isEqualTo("""
                 shared-servers:
                   - db3:3306
                 clusters:

@@ -23,9 +23,7 @@ class CheckConfigTest {
     private Path directory;
 
     private Path write(int raft, int http, String rest) throws IOException {
-        return Files.writeString(
-                directory.resolve("h.yaml"),
-                """
+        return Files.writeString(directory.resolve("h.yaml"), """
                 group: orders
                 node: { id: dc1, data-dir: data }
                 raft:
@@ -35,8 +33,7 @@ class CheckConfigTest {
                 stores:
                 - { name: lite, type: jdbc, url: "jdbc:sqlite:%3$s/other.db" }
                 %4$s
-                """
-                        .formatted(raft, http, directory, rest));
+                """.formatted(raft, http, directory, rest));
     }
 
     /** All files with modification time and size. */

@@ -14,8 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Requests and output of the commands that set up, pause and show a cluster. */
 class ClusterCommandsTest {
 
-    private static final String MONITORING =
-            """
+    private static final String MONITORING = """
             'monitoring':{'kind':'mysql','servers':['db1:1','db2:1'],'dataCentres':{'db1:1':'dc1'},'autoFailover':true,
              'strict':false,'maxDataLoss':null,'noPromote':[],'prefer':[],'sameDcOnly':false,'cooldownUntil':null,
              'pausedUntil':null,'maintenance':[]}""";
@@ -51,11 +50,7 @@ class ClusterCommandsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiterString = "=>",
-            quoteCharacter = '`',
-            textBlock =
-                    """
+    @CsvSource(delimiterString = "=>", quoteCharacter = '`', textBlock = """
             cluster add a db1:1 => PUT /v1/clusters/a {'master':'db1:1'}
             cluster add a db1:1@dc1 --server db2:1 --server [::1]:1@dc2 --force \
               => PUT /v1/clusters/a {'master':'db1:1','servers':['db2:1','[::1]:1'],'dataCentres':{'db1:1':'dc1','[::1]:1':'dc2'},'force':true}
@@ -135,14 +130,10 @@ class ClusterCommandsTest {
                 .expectDone(
                         "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE        CONDITION",
                         "c      db3:1   3         off                           unmonitored");
-        server.respond(
-                200,
-                json(
-                        """
+        server.respond(200, json("""
                 [{'alias':'a','master':'db1:1','revision':1,'severity':'critical','condition':'dead-master','message':'no response',
                   'readiness':{'blockers':[{'name':'cooldown'}]},'withdrawn':true,'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
-                 {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine','readiness':{'candidate':'db4:1'},%s}]"""
-                                .formatted(MONITORING)));
+                 {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine','readiness':{'candidate':'db4:1'},%s}]""".formatted(MONITORING)));
         run("cluster list")
                 .expectDone(
                         "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS          STATE     CONDITION",
@@ -165,10 +156,7 @@ class ClusterCommandsTest {
 
     @Test
     void when_a_monitored_cluster_is_shown_then_it_has_settings_candidates_and_probes() {
-        server.respond(
-                200,
-                json(
-                        """
+        server.respond(200, json("""
                 {'master':'db1:1','message':'healthy',
                  'readiness':{'automatic':true,'blockers':[{'name':'paused','message':'it is paused','remedy':{'step':'End the pause.','command':'heliograph resume'}}]},
                  'lastOperation':{'kind':'switchover','from':'db1:1','to':'db2:1','phase':'demoting',
@@ -243,10 +231,7 @@ class ClusterCommandsTest {
     }
 
     private Run discover(String answers, String options) {
-        server.respondAt(
-                "/v1/discover",
-                json(
-                        """
+        server.respondAt("/v1/discover", json("""
                 {'warnings':['db1:1 has 3 replicas, but only 2 were found'],'notProbed':['db8:1'],'servers':[
                  {'server':'db1:1','state':'reachable','writable':true,'source':null,'note':''},
                  {'server':'db2:1','state':'unreachable','writable':false,'source':null,'note':'no response in time'},
@@ -327,9 +312,7 @@ class ClusterCommandsTest {
 
     @Test
     void when_errant_transactions_are_confirmed_then_the_request_names_those_that_were_shown() {
-        server.respond(
-                200,
-                """
+        server.respond(200, """
                 {"errantTransactions":"0-2-58","blocker":null,"omissions":["purged"],
                  "transactions":[{"gtid":"0-2-58","statements":["DELETE"],"tables":["shop.t"]}]}""");
 

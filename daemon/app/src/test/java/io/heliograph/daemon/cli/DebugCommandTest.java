@@ -51,8 +51,7 @@ import org.slf4j.LoggerFactory;
 @Tag("ci")
 class DebugCommandTest {
 
-    private static final String SETTINGS =
-            """
+    private static final String SETTINGS = """
         hooks: { post-promote: leak }
         kv: { entry-prefixes: app }
         notifications:
@@ -77,8 +76,7 @@ class DebugCommandTest {
             layout: { keys: { "{prefix}/{alias}": "app:PLANTED-h@tcp({master})" } }
         """;
 
-    private static final String KUBECONFIG =
-            """
+    private static final String KUBECONFIG = """
         current-context: a
         contexts: [{ name: a, context: { cluster: a, user: a } }]
         clusters: [{ name: a, cluster: { server: "http://ECHO" } }]

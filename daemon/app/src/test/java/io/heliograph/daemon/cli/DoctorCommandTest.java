@@ -128,9 +128,11 @@ class DoctorCommandTest {
     static Stream<Arguments> faults() {
         return Stream.of(
                 fault("Nothing is missing", test -> {}),
-                fault("set by --auto-failover", test -> test.all()
-                        .forEach(each ->
-                                each.variables.replaceAll((name, value) -> name.endsWith("_enabled") ? "OFF" : value))),
+                fault(
+                        "set by --auto-failover",
+                        test -> test.all()
+                                .forEach(each -> each.variables.replaceAll(
+                                        (name, value) -> name.endsWith("_enabled") ? "OFF" : value))),
                 fault("(log_slave_updates)", test -> test.two.variables.put("log_slave_updates", "OFF")),
                 fault("has init_rpl_role = SLAVE", test -> test.two.variables.put("rpl_status", "ACTIVE_SLAVE")),
                 fault("has sync_binlog = 0", test -> test.master.variables.put("sync_binlog", "0")),
@@ -176,11 +178,7 @@ class DoctorCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             Host '10.0.1.5' is not allowed to connect to this MariaDB server | 10.0.1.5  | slave monitor
             Host 'dc1.example' is not allowed to connect to this MySQL server | dc1.example | replication client
             Access denied for user 'helio'@'10.0.1.6' (using password: YES)  | 10.0.1.6  | slave monitor
@@ -498,11 +496,14 @@ class DoctorCommandTest {
         try (Trio trio = new Trio(Set.of("dc1", "dc3"))) {
             trio.dc1.masters.add("orders", master.address(), true, null);
             trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address()));
-            trio.dc2.log.serve("heliograph-logins", request -> trio.dc2
-                    .log
-                    .send("dc3", "heliograph-logins", request, Patience.seconds(10))
-                    .thenApply(json ->
-                            new String(json, UTF_8).replace(honest, forged).getBytes(UTF_8)));
+            trio.dc2.log.serve(
+                    "heliograph-logins",
+                    request -> trio.dc2
+                            .log
+                            .send("dc3", "heliograph-logins", request, Patience.seconds(10))
+                            .thenApply(json -> new String(json, UTF_8)
+                                    .replace(honest, forged)
+                                    .getBytes(UTF_8)));
 
             JsonNode servers = trio.dc1
                     .client

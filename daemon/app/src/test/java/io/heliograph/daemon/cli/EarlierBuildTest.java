@@ -33,16 +33,14 @@ class EarlierBuildTest {
 
     @BeforeEach
     void writeFiles() throws IOException {
-        String text =
-                """
+        String text = """
                 group: orders
                 node: { id: dc1, data-dir: data }
                 raft:
                   listen: "127.0.0.1:%1$d"
                   members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:3000" } }
                 http: { listen: "127.0.0.1:3000" }
-                """
-                        .formatted(FreePorts.next());
+                """.formatted(FreePorts.next());
         configuration = Files.writeString(directory.resolve("h.yaml"), text).toString();
         byte[] saved = HexFormat.of().parseHex(Files.readString(SAVED).replace("\n", ""));
         snapshot = Files.write(directory.resolve("saved"), saved).toString();

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;
 import io.heliograph.testing.Patience;
-import io.heliograph.command.FormatLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,7 +57,8 @@ class FleetCommandsTest {
     }
 
     private String apply(String clusters, String options) throws IOException {
-        return done("apply -f " + Files.writeString(directory.resolve("clusters.yaml"), "clusters: " + clusters) + options);
+        return done(
+                "apply -f " + Files.writeString(directory.resolve("clusters.yaml"), "clusters: " + clusters) + options);
     }
 
     @Test
@@ -119,7 +120,8 @@ class FleetCommandsTest {
         done(ADD);
         int appended = node.log.appended();
 
-        assertThat(done("switchover orders " + option)).startsWith("unchanged: the master of orders is db1:3306 in dc1");
+        assertThat(done("switchover orders " + option))
+                .startsWith("unchanged: the master of orders is db1:3306 in dc1");
         assertThat(node.log.appended()).isEqualTo(appended);
     }
 
@@ -139,7 +141,14 @@ class FleetCommandsTest {
     }
 
     private List<String> avoided() {
-        return node.state.machine().state().clusters().get("orders").orElseThrow().restrictions().avoidedDataCentres();
+        return node.state
+                .machine()
+                .state()
+                .clusters()
+                .get("orders")
+                .orElseThrow()
+                .restrictions()
+                .avoidedDataCentres();
     }
 
     @Test
@@ -150,7 +159,11 @@ class FleetCommandsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"10.0.0.0/8:3306@dc1, prefix length", "10.1.8.1/28:3306@dc1, write 10.1.8.0/28", "db.example:3306@dc1, IPv4"})
+    @CsvSource({
+        "10.0.0.0/8:3306@dc1, prefix length",
+        "10.1.8.1/28:3306@dc1, write 10.1.8.0/28",
+        "db.example:3306@dc1, IPv4"
+    })
     void when_a_range_is_invalid_then_the_error_names_the_cause(String range, String cause) {
         done(ADD);
 
@@ -158,7 +171,8 @@ class FleetCommandsTest {
     }
 
     @Test
-    void when_a_node_verifies_no_certificates_then_it_admits_no_range_and_still_serves_its_replicas() throws IOException {
+    void when_a_node_verifies_no_certificates_then_it_admits_no_range_and_still_serves_its_replicas()
+            throws IOException {
         node.close();
         use(TestNode.monitoring());
         try (FakeDatabase one = new FakeDatabase(1, true);
@@ -166,10 +180,17 @@ class FleetCommandsTest {
             two.follow(one);
             done("cluster add orders " + one.address() + " --server " + two.address());
 
-            assertThat(run("cluster configure orders --admit 127.0.0.0/24:3306@dc1").err()).contains("has no ca");
-            await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(node.client.get("/api/cluster-osc-replicas/orders").json().findValues("Key").toString())
-                    .contains(Integer.toString(two.address().port()))
-                    .doesNotContain(Integer.toString(one.address().port())));
+            assertThat(run("cluster configure orders --admit 127.0.0.0/24:3306@dc1")
+                            .err())
+                    .contains("has no ca");
+            await().atMost(Patience.seconds(20))
+                    .untilAsserted(() -> assertThat(node.client
+                                    .get("/api/cluster-osc-replicas/orders")
+                                    .json()
+                                    .findValues("Key")
+                                    .toString())
+                            .contains(Integer.toString(two.address().port()))
+                            .doesNotContain(Integer.toString(one.address().port())));
         }
     }
 }

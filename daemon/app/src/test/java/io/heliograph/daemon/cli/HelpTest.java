@@ -113,10 +113,7 @@ class HelpTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             swichover orders                         | did you mean 'heliograph switchover'?
             swichover status                         | did you mean 'heliograph switchover'?
             cluster lsit                             | did you mean 'heliograph cluster list'?

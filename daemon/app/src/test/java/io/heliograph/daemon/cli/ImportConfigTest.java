@@ -26,8 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("ci")
 class ImportConfigTest {
 
-    private static final String EVERYTHING =
-            """
+    private static final String EVERYTHING = """
             {
               "Debug": true,
               "ListenAddress": ":3000",
@@ -253,8 +252,7 @@ class ImportConfigTest {
         for (String name : new String[] {"node.pem", "node.key", "ca.pem"}) {
             Files.copy(Path.of("../core/src/test/resources/tls", name), directory.resolve(name));
         }
-        String json =
-                """
+        String json = """
                 {"UseSSL": true, "UseMutualTLS": true, "SSLCertFile": "node.pem", "SSLPrivateKeyFile": "node.key",
                  "SSLCAFile": "ca.pem"}
                 """;
@@ -278,8 +276,7 @@ class ImportConfigTest {
 
     @Test
     void when_addresses_have_orchestrators_formats_then_they_are_converted() throws Exception {
-        String json =
-                """
+        String json = """
                 {"ConsulAddress": "https://consul:8501", "ZkAddress": "srv-a, srv-b:12181,", "RaftNodes": null,
                  "RaftEnabled": null, "DefaultRaftPort": null, "KVClusterMasterPrefix": "/", "URLPrefix": "/orc"}
                 """;
@@ -304,13 +301,11 @@ class ImportConfigTest {
         for (String name : new String[] {"node.pem", "node.key", "ca.pem"}) {
             Files.copy(Path.of("../core/src/test/resources/tls", name), directory.resolve(name));
         }
-        String json =
-                """
+        String json = """
                 {"ConsulAddress": "https://consul:8501", "ConsulTLSCAFile": "%1$s/ca.pem", "ConsulTLSCertFile": "%1$s/node.pem",
                  "ConsulTLSPrivateKeyFile": "%1$s/node.key", "RemoveForgottenClustersFromKV": true,
                  "ConsulTLSServerName": "server.dc1.consul"}
-                """
-                        .formatted(directory);
+                """.formatted(directory);
         Run run = run(json, "--to", written().toString());
         assertThat(run.out())
                 .contains("RemoveForgottenClustersFromKV: use 'heliograph cluster remove --delete-keys'")

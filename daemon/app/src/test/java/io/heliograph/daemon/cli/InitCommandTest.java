@@ -372,9 +372,11 @@ class InitCommandTest {
                         consul -> assertThat(consul).hasFieldOrPropertyWithValue("url", "http://127.0.0.1:8500"),
                         zookeeper -> assertThat(zookeeper).hasFieldOrPropertyWithValue("connect", "zk1,zk2:2182/a"));
         assertThat(load("dc2").stores())
-                .satisfiesExactly(consul -> assertThat(consul.type()).isEqualTo("consul"), etcd -> assertThat(etcd)
-                        .hasFieldOrPropertyWithValue(
-                                "endpoints", List.of("https://e1:2379/", "https://[fd00::2]:2379")));
+                .satisfiesExactly(
+                        consul -> assertThat(consul.type()).isEqualTo("consul"),
+                        etcd -> assertThat(etcd)
+                                .hasFieldOrPropertyWithValue(
+                                        "endpoints", List.of("https://e1:2379/", "https://[fd00::2]:2379")));
         init("--store=etcd", "--store=dc1=etcd", "dc1=10.0.1.5", "dc2=10.0.2.5")
                 .expectFailure(ExitCodes.USAGE, "dc1 would have etcd twice");
     }

@@ -29,17 +29,14 @@ class LargeFileTest {
             sparse.writeBytes(start);
             sparse.setLength(3L << 30);
         }
-        Files.writeString(
-                directory.resolve("h.yaml"),
-                """
+        Files.writeString(directory.resolve("h.yaml"), """
                 group: test
                 node: { id: dc1, data-dir: data }
                 raft:
                   listen: "127.0.0.1:%1$d"
                   members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:3000" } }
                 http: { listen: "127.0.0.1:3000" }
-                """
-                        .formatted(FreePorts.next()));
+                """.formatted(FreePorts.next()));
 
         Run.of(command.replace("FILE", file.toString())
                         .replace("DIR", directory.toString())

@@ -26,15 +26,13 @@ class OrchestratorClustersTest {
     private static String info(String name, String alias, boolean recovers) {
         return """
                 {"ClusterName":"%s","ClusterAlias":"%s","ClusterDomain":"","CountInstances":3,"HeuristicLag":0,
-                 "HasAutomatedMasterRecovery":%s,"HasAutomatedIntermediateMasterRecovery":false}"""
-                .formatted(name, alias, recovers);
+                 "HasAutomatedMasterRecovery":%s,"HasAutomatedIntermediateMasterRecovery":false}""".formatted(name, alias, recovers);
     }
 
     private static String instance(String host, String dataCentre, String rule, boolean isValid) {
         return """
                 {"Key":{"Hostname":"%s","Port":3306},"InstanceAlias":"","MasterKey":{"Hostname":"","Port":0},"ReadOnly":true,
-                 "DataCenter":"%s","Region":"","IsLastCheckValid":%s,"IsCandidate":false,"PromotionRule":"%s","IsDowntimed":false}"""
-                .formatted(host, dataCentre, isValid, rule);
+                 "DataCenter":"%s","Region":"","IsLastCheckValid":%s,"IsCandidate":false,"PromotionRule":"%s","IsDowntimed":false}""".formatted(host, dataCentre, isValid, rule);
     }
 
     private static FakeServer orchestrator() throws IOException {
@@ -47,7 +45,11 @@ class OrchestratorClustersTest {
                                         info("old:3306", "old:3306", false),
                                         info("db7:3306", "solo", false))
                                 .toString())
-                .respondAt("/api/cluster/old%3A3306", List.of(instance("old", "", "neutral", true), instance("old2", "", "neutral", true)).toString().replace("\"Region\"", "\"Version\":\"5.7.44-log\",\"Region\""))
+                .respondAt(
+                        "/api/cluster/old:3306",
+                        List.of(instance("old", "", "neutral", true), instance("old2", "", "neutral", true))
+                                .toString()
+                                .replace("\"Region\"", "\"Version\":\"5.7.44-log\",\"Region\""))
                 .respondAt(
                         "/api/cluster/alias/orders",
                         List.of(
@@ -62,9 +64,7 @@ class OrchestratorClustersTest {
     @Test
     void when_clusters_are_imported_then_the_file_has_servers_data_centres_and_rules_but_no_automatic_failover()
             throws Exception {
-        Path configuration = Files.writeString(
-                directory.resolve("orchestrator.conf.json"),
-                """
+        Path configuration = Files.writeString(directory.resolve("orchestrator.conf.json"), """
                 {"PromotionIgnoreHostnameFilters":["^backup"],"RecoveryPeriodBlockSeconds":600,"PreventCrossDataCenterMasterFailover":true,
                 "PreFailoverProcesses":["stonith"],"PostFailoverProcesses":[],"PreventCrossRegionMasterFailover":true}""");
         Path file = directory.resolve("clusters.yaml");
@@ -95,13 +95,12 @@ class OrchestratorClustersTest {
                             "orders: add auto-failover: true after",
                             "before the first switchover: PreFailoverProcesses\n",
                             "no longer restrict a failover: PreventCrossRegionMasterFailover\n",
-                            "old:3306: has no alias", "old:3306: has a version that Heliograph cannot monitor",
+                            "old:3306: has no alias",
+                            "old:3306: has a version that Heliograph cannot monitor",
                             "solo: has no replica");
             assertThat(server.authorizations).containsOnly("Basic dTpw");
         }
-        assertThat(Files.readString(file))
-                .endsWith(
-                        """
+        assertThat(Files.readString(file)).endsWith("""
                 clusters:
                   old:3306:
                     initial-master: old:3306
@@ -129,9 +128,7 @@ class OrchestratorClustersTest {
     void when_orchestrator_has_state_that_the_file_cannot_hold_then_each_has_a_note() throws IOException {
         try (FakeServer server = orchestrator()
                 .respondAt("/api/check-global-recoveries", "{\"Code\":\"OK\",\"Details\":\"disabled\"}")
-                .respondAt(
-                        "/api/cluster/alias/solo",
-                        """
+                .respondAt("/api/cluster/alias/solo", """
                         [{"Key":{"Hostname":"db7","Port":1},"MasterKey":{"Hostname":"db8"},"PromotionRule":"must","IsCoMaster":true,
                           "UsingOracleGTID":false,"UsingMariaDBGTID":false,
                           "IsDowntimed":true,"DowntimeEndTimestamp":"2030-01-01 00:00:00","DowntimeReason":"disk"}]""")) {
@@ -185,9 +182,10 @@ class OrchestratorClustersTest {
             String exported = Run.atUrl(url, "cluster", "export").out();
             assertThat(exported).contains("@dc2", "prefer", "no-promote");
 
-            await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
-                            Run.of("import-config", "--orchestrator", url).out())
-                    .endsWith(exported + "    initial-master: " + one.address() + "\n"));
+            await().atMost(Patience.seconds(20))
+                    .untilAsserted(() -> assertThat(Run.of("import-config", "--orchestrator", url)
+                                    .out())
+                            .endsWith(exported + "    initial-master: " + one.address() + "\n"));
         }
     }
 }

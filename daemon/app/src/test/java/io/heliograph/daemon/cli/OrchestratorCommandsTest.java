@@ -51,9 +51,7 @@ class OrchestratorCommandsTest {
     void when_a_command_writes_then_it_uses_v1_and_prints_the_same_as_orchestrator_client() {
         server.respond(200, "{\"entries\":[{\"key\":\"k\",\"value\":\"v\"}]}")
                 .respondAt("/api/cluster-info/db1:3306", CLUSTER)
-                .respondAt(
-                        "/v1/members",
-                        """
+                .respondAt("/v1/members", """
                         [{"id":"dc1","raft":"b1:1","voting":false},{"id":"dc2","raft":"b2:1","voting":true}]""");
 
         Run.at(server, "-c", "forget-cluster", "-i", "db1:3306").expectDone();
@@ -63,8 +61,7 @@ class OrchestratorCommandsTest {
         Run.at(server, "-c", "submit-masters-to-kv-stores", "-i", "db1:3306").expectDone("k:v");
         assertThat(Run.at(server, "-c", "submit-masters-to-kv-stores", "-o", "json")
                         .out())
-                .isEqualToIgnoringWhitespace(
-                        """
+                .isEqualToIgnoringWhitespace("""
                         {"Code":"OK","Message":"Submitted 1 masters","Details":[{"Key":"k","Value":"v"}]}""");
 
         assertThat(server.requests)

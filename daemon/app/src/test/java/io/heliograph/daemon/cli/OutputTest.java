@@ -121,9 +121,7 @@ class OutputTest {
 
     @Test
     void when_a_command_needs_no_server_then_it_supports_json_too(@TempDir Path directory) throws Exception {
-        Path file = Files.writeString(
-                directory.resolve("h.yaml"),
-                """
+        Path file = Files.writeString(directory.resolve("h.yaml"), """
                 group: orders
                 node: {id: dc1, data-dir: d}
                 raft:

@@ -17,11 +17,8 @@ class RebuildCommandTest {
     @BeforeEach
     void start() throws IOException {
         node = new FakeServer();
-        node.respondAt(
-                ORDERS + "/rebuild",
-                """
-                {"blockers":[],"donor":"db3:3306","method":"hook","errantTransactions":"0-1:7","warnings":["it restarts"],"rebuild":%s}"""
-                        .formatted(rebuild(5, "copying")));
+        node.respondAt(ORDERS + "/rebuild", """
+                {"blockers":[],"donor":"db3:3306","method":"hook","errantTransactions":"0-1:7","warnings":["it restarts"],"rebuild":%s}""".formatted(rebuild(5, "copying")));
     }
 
     @AfterEach
@@ -33,8 +30,7 @@ class RebuildCommandTest {
         return """
                 {"id":%d,"server":"db1:3306","phase":"%s","running":%b,"incomplete":true,"bytes":1048576,"totalBytes":4194304,"timeline":[
                  {"time":"2026-01-01T00:00:00Z","type":"failed","text":"an earlier attempt"},
-                 {"time":"2026-01-01T00:01:00Z","type":"started","text":"this attempt"}]}"""
-                .formatted(id, phase, phase.equals("copying"));
+                 {"time":"2026-01-01T00:01:00Z","type":"started","text":"this attempt"}]}""".formatted(id, phase, phase.equals("copying"));
     }
 
     private static String cluster(boolean hasQuorum, int id, String phase) {

@@ -15,8 +15,7 @@ class ReparentCommandTest {
 
     private static final String READY =
             json("{'from':'db1:1','to':'db2:1','blockers':[],'lostTransactions':0,'reason':'why'}");
-    private static final String BLOCKED = json(
-            """
+    private static final String BLOCKED = json("""
             {'detail':'2 blockers','from':'db1:1','to':null,'blockers':[
              {'name':'replica-lagging','message':'db2:1 lags','ignorable':true},{'name':'no-gtid','message':'db3:1 has none','ignorable':false}]}""");
 
@@ -145,10 +144,7 @@ class ReparentCommandTest {
 
     @Test
     void when_an_operation_is_aborted_then_each_server_and_the_next_step_are_printed() {
-        server.respond(
-                200,
-                json(
-                        """
+        server.respond(200, json("""
 {'aborted':true,'lastOperation':{'kind':'failover'},'master':'db1:1','blank':true,'cooldownBegan':true,
  'cooldownUntil':'2026-01-01T11:00:00Z','problems':[{'name':'dead-master','severity':'critical','title':'a has no master',
                         'facts':['db1:1 does not respond.'],'impact':'Writes fail.','remedy':{'step':'Start db1:1.'},'runbook':'/dead-master'}],

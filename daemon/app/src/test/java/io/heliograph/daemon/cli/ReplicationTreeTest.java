@@ -17,8 +17,7 @@ class ReplicationTreeTest {
     @Test
     void when_the_old_master_is_dead_and_a_replica_has_a_replica_then_each_server_is_below_its_source()
             throws IOException {
-        ReplicationTree tree = tree(
-                """
+        ReplicationTree tree = tree("""
                 {'server':'db0:1','state':'unreachable','probes':{
                   'dc1':{'state':'unreachable','note':'refused'},'dc2':{'state':'unreachable','note':'timed out'}}},
                 {'server':'db1:1','source':'db3:1','state':'replicating','position':'0-2-5','lagSeconds':12,'probes':{
@@ -39,8 +38,7 @@ class ReplicationTreeTest {
 
     @Test
     void when_servers_replicate_in_a_ring_then_each_is_listed_once() throws IOException {
-        ReplicationTree tree = tree(
-                """
+        ReplicationTree tree = tree("""
                 {'server':'db2:1','source':'db9:1'},{'server':'db4:1','source':'db5:1'},{'server':'db5:1','source':'db4:1'}""");
 
         assertThat(tree.table().lines(false).stream().skip(1).map(line -> line.replaceAll(" +", " ")))
@@ -49,8 +47,7 @@ class ReplicationTreeTest {
 
     @Test
     void when_one_node_cannot_reach_a_server_then_only_the_probes_of_that_server_are_shown() throws IOException {
-        ReplicationTree tree = tree(
-                """
+        ReplicationTree tree = tree("""
                 {'server':'db2:1','probes':{'dc1':{'state':'reachable','writable':true},'dc2':{'state':'unreachable','note':'timed out'}}},
                 {'server':'db3:1','probes':{'dc1':{'state':'reachable'},'dc2':{'state':'reachable'}}}""");
 

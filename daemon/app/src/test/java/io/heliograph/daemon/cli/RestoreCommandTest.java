@@ -95,17 +95,18 @@ class RestoreCommandTest {
         assertThat(data("raft/log")).hasBinaryContent(log);
         Run real = survivor("--stop-before=" + (kept + 1));
 
-        assertThat(List.of(dry, real)).allSatisfy(run -> assertThat(run.out())
-                .as(run.err())
-                .containsSubsequence(
-                        "2 clusters",
-                        "as of index " + kept,
-                        "entry " + kept + ": set-master users db2:1",
-                        "drops these",
-                        "unreadable command",
-                        "set-master billing db2:1",
-                        "a dropped master still takes effect")
-                .doesNotContain("secret"));
+        assertThat(List.of(dry, real))
+                .allSatisfy(run -> assertThat(run.out())
+                        .as(run.err())
+                        .containsSubsequence(
+                                "2 clusters",
+                                "as of index " + kept,
+                                "entry " + kept + ": set-master users db2:1",
+                                "drops these",
+                                "unreadable command",
+                                "set-master billing db2:1",
+                                "a dropped master still takes effect")
+                        .doesNotContain("secret"));
         assertThat(data("raft.before-1/log")).hasBinaryContent(log);
         assertThat(survivor("--dry-run").out()).contains("2 clusters", "drops no change");
         survivor("--stop-before=" + (kept + 1)).expectFailure(1, "If you have just restored this node, start it");
@@ -275,16 +276,14 @@ class RestoreCommandTest {
     }
 
     private Run restore(Path snapshot) throws IOException {
-        String text =
-                """
+        String text = """
                 group: test
                 node: { id: dc1, data-dir: data }
                 raft:
                   listen: "127.0.0.1:%1$d"
                   members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:3000" } }
                 http: { listen: "127.0.0.1:3000" }
-                """
-                        .formatted(FreePorts.next());
+                """.formatted(FreePorts.next());
         Path configuration = Files.writeString(directory.resolve("h.yaml"), text);
 
         return Run.of(

@@ -85,16 +85,14 @@ class RootGuardTest {
     }
 
     private Path configure() throws IOException {
-        String text =
-                """
+        String text = """
                 group: test
                 node: { id: dc1, data-dir: service }
                 raft:
                   listen: "127.0.0.1:%1$d"
                   members: { dc1: { raft: "127.0.0.1:%1$d", http: "http://127.0.0.1:%2$d" } }
                 http: { listen: "127.0.0.1:%2$d" }
-                """
-                        .formatted(FreePorts.next(), FreePorts.next());
+                """.formatted(FreePorts.next(), FreePorts.next());
         return Files.writeString(directory.resolve("h.yaml"), text);
     }
 

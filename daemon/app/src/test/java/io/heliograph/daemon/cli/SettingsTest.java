@@ -85,10 +85,7 @@ class SettingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     endpoint: x | 1: endpoint: is not a known key; did you mean 'endpoints'?
                     nosuch: x | 1: nosuch: is not a known key; known here: endpoints, token-file, ca, certificate, key, output
                     endpoints: [nowhere] | 1: endpoints: 'nowhere' is not a URL like http://127.0.0.1:3000

@@ -17,8 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** {@code heliograph generate} against a node that lies. */
 class SetupScriptTest {
 
-    private static final String HONEST =
-            """
+    private static final String HONEST = """
             {"master": "db1:3306", "servers": [{"server": "db1:3306",
               "accounts": [{"user": "heliograph_admin", "host": "10.0.1.5", "login": "admin", "privileges": ["reload"]}],
               "semiSyncPlugins": ["source", "replica"], "writableReplicaId": "22",
@@ -46,11 +45,7 @@ class SetupScriptTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             sql         | heliograph_admin   | root
             sql         | heliograph_admin   | heliograph_admin2
             sql         | heliograph_admin   | heliograph_monitor

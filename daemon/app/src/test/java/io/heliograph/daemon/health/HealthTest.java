@@ -261,8 +261,9 @@ class HealthTest {
 
         expect("CRITICAL The group state-mismatch");
         assertThat(Health.of(nodes, clusters).problems().get(0).condition().facts())
-                .satisfiesExactly(fact -> assertThat(fact).startsWith("dc1 and dc2 "), fact -> assertThat(fact)
-                        .startsWith("dc2 and dc3 "));
+                .satisfiesExactly(
+                        fact -> assertThat(fact).startsWith("dc1 and dc2 "),
+                        fact -> assertThat(fact).startsWith("dc2 and dc3 "));
     }
 
     @Test

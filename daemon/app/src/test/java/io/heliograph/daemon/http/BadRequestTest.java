@@ -68,11 +68,7 @@ class BadRequestTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     clusters/a/failover   | 'dryRun':null              | the field dryRun should be true or false
                     clusters/a/failover   | 'force':'true'             | the field force should be true or false
                     clusters/a/failover   | 'force':1                  | the field force should be true or false

@@ -72,14 +72,13 @@ class GoldenApiTest {
 
     /** Basic authentication, as orchestrator's clients use it. */
     private static Map<String, String> credentials(String name) {
-        String pair =
-                switch (name) {
-                    case "READER" -> "reader:secret";
-                    case "WRITER" -> "writer:secret";
-                    case "ADMIN" -> "boss:secret";
-                    case "LIAR" -> "boss:sesame";
-                    default -> "";
-                };
+        String pair = switch (name) {
+            case "READER" -> "reader:secret";
+            case "WRITER" -> "writer:secret";
+            case "ADMIN" -> "boss:secret";
+            case "LIAR" -> "boss:sesame";
+            default -> "";
+        };
         return pair.isEmpty()
                 ? Map.of()
                 : Map.of(

@@ -5,10 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.networknt.schema.JsonSchema;
-import com.networknt.schema.JsonSchemaFactory;
-import com.networknt.schema.SchemaValidatorsConfig;
-import com.networknt.schema.SpecVersion.VersionFlag;
+import com.networknt.schema.InputFormat;
+import com.networknt.schema.Schema;
+import com.networknt.schema.SchemaRegistry;
+import com.networknt.schema.SchemaRegistryConfig;
+import com.networknt.schema.SpecificationVersion;
 import io.heliograph.daemon.http.Client.Reply;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +47,7 @@ public final class OpenApi {
     public static final JsonNode DOCUMENT = load();
     public static final List<Operation> OPERATIONS = operations();
 
-    private static final Map<JsonNode, JsonSchema> SCHEMAS = new ConcurrentHashMap<>();
+    private static final Map<JsonNode, Schema> SCHEMAS = new ConcurrentHashMap<>();
     private static final Map<String, Pattern> PATHS = new ConcurrentHashMap<>();
 
     private OpenApi() {}
@@ -100,7 +101,7 @@ public final class OpenApi {
                 .as(description)
                 .contains(type);
         if (type.endsWith("json")) {
-            JsonSchema schema =
+            Schema schema =
                     SCHEMAS.computeIfAbsent(response.path("content").path(type).path("schema"), OpenApi::compile);
             JsonNode body = reply.json();
             if (body.path("detail").asText().matches("(each value of )?the field .*")) {
@@ -110,7 +111,9 @@ public final class OpenApi {
             }
             // a schema that resolves its references on demand is not thread-safe
             synchronized (schema) {
-                assertThat(schema.validate(body)).as(description).isEmpty();
+                assertThat(schema.validate(body.toString(), InputFormat.JSON))
+                        .as(description)
+                        .isEmpty();
             }
         }
     }
@@ -118,15 +121,15 @@ public final class OpenApi {
     /**
      * References are resolved on demand. Preloading would compile a component again for every path that leads to it.
      */
-    private static JsonSchema compile(JsonNode schema) {
+    private static Schema compile(JsonNode schema) {
         ObjectNode withReferences = schema.deepCopy();
         withReferences.set("components", DOCUMENT.path("components"));
-        return JsonSchemaFactory.getInstance(VersionFlag.V202012)
-                .getSchema(
-                        withReferences,
-                        SchemaValidatorsConfig.builder()
-                                .formatAssertionsEnabled(true)
-                                .preloadJsonSchema(false)
-                                .build());
+        SchemaRegistryConfig config = SchemaRegistryConfig.builder()
+                .formatAssertionsEnabled(true)
+                .preloadSchema(false)
+                .build();
+        return SchemaRegistry.withDefaultDialect(
+                        SpecificationVersion.DRAFT_2020_12, registry -> registry.schemaRegistryConfig(config))
+                .getSchema(withReferences.toString(), InputFormat.JSON);
     }
 }

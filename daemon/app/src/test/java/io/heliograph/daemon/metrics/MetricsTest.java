@@ -367,8 +367,9 @@ class MetricsTest {
     void when_alerts_and_dashboard_are_parsed_then_they_have_the_required_fields() throws IOException {
         Map<String, List<Map<String, List<Map<String, Object>>>>> rules =
                 new Yaml().load(read("deploy/prometheus/heliograph.rules.yml"));
-        assertThat(rules.get("groups").get(0).get("rules")).isNotEmpty().allSatisfy(rule -> assertThat(rule)
-                .containsKeys("alert", "expr", "labels", "annotations"));
+        assertThat(rules.get("groups").get(0).get("rules"))
+                .isNotEmpty()
+                .allSatisfy(rule -> assertThat(rule).containsKeys("alert", "expr", "labels", "annotations"));
         assertThat(new ObjectMapper()
                         .readTree(read("deploy/grafana/heliograph.json"))
                         .path("panels"))

@@ -26,9 +26,9 @@ class DataDirectoryTest {
     }
 
     private StartupException rejection(String cluster, String node) {
-        StartupException rejected =
-                catchThrowableOfType(StartupException.class, () -> DataDirectory.open(data(), cluster, node)
-                        .close());
+        StartupException rejected = catchThrowableOfType(
+                StartupException.class,
+                () -> DataDirectory.open(data(), cluster, node).close());
         assertThat(rejected).hasMessageNotContaining("\n").hasMessageContaining(data().toString());
         return rejected;
     }

@@ -39,10 +39,11 @@ class DeliveryCheckTest {
     }
 
     private void expect(String... starts) {
-        await().atMost(Patience.seconds(10)).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(
-                        trio.dc1.deliveryCheck.problems())
-                .map(problem -> problem.split(",", 2)[0])
-                .isEqualTo(List.of(starts)));
+        await().atMost(Patience.seconds(10))
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(trio.dc1.deliveryCheck.problems())
+                        .map(problem -> problem.split(",", 2)[0])
+                        .isEqualTo(List.of(starts)));
     }
 
     @Test
@@ -54,8 +55,9 @@ class DeliveryCheckTest {
         expect("the node dc3 lags behind the leader");
         trio.dc3.log.close();
         put(trio.dc2, "other", new FakeStore(), "dc3/consul");
-        await().atMost(Patience.seconds(10)).until(() -> trio.dc2.delivery.status().stream()
-                .allMatch(store -> store.state() == StoreStatus.State.UP));
+        await().atMost(Patience.seconds(10))
+                .until(() ->
+                        trio.dc2.delivery.status().stream().allMatch(store -> store.state() == StoreStatus.State.UP));
         expect("the node dc3 does not respond");
         put(trio.dc1, "other", new FakeStore(), "dc3/zookeeper");
         expect();

@@ -94,8 +94,10 @@ class DraftDirectoryTest {
             migrate(id);
             start(id);
         }
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> running.stream()
-                .allMatch(node -> node.log.barrier(TIMEOUT).join() > 0));
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> running.stream()
+                        .allMatch(node -> node.log.barrier(TIMEOUT).join() > 0));
         assertNoMismatch();
 
         await().atMost(TIMEOUT).until(() -> {
@@ -219,16 +221,14 @@ class DraftDirectoryTest {
     }
 
     private void restore(String id, String... options) throws IOException {
-        String text =
-                """
+        String text = """
                 group: quickstart
                 node: { id: %1$s, data-dir: %1$s }
                 raft:
                   listen: "127.0.0.1:%2$d"
                   members: { %1$s: { raft: "127.0.0.1:%2$d", http: "http://127.0.0.1:3000" } }
                 http: { listen: "127.0.0.1:3000" }
-                """
-                        .formatted(id, FreePorts.next());
+                """.formatted(id, FreePorts.next());
         Path file = Files.writeString(directory.resolve("heliograph.yaml"), text);
         Run run = Run.of(Stream.concat(
                         Stream.of("snapshot", "restore", "--config", file.toString(), "--abandon-group", GROUP),

@@ -112,9 +112,12 @@ class FormatUpgradeTest {
         for (String id : members.keySet()) {
             restart(id, CURRENT);
         }
-        await().atMost(TIMEOUT).until(() -> running.values().stream()
-                .allMatch(node ->
-                        node.log.members().stream().filter(GroupMember::voting).count() == members.size()));
+        await().atMost(TIMEOUT)
+                .until(() -> running.values().stream()
+                        .allMatch(node -> node.log.members().stream()
+                                        .filter(GroupMember::voting)
+                                        .count()
+                                == members.size()));
         writeOnEveryNode();
     }
 
@@ -144,8 +147,10 @@ class FormatUpgradeTest {
 
     /** A write that is sent to a leader that has just stopped has an unknown outcome. */
     private void awaitLeader() {
-        await().atMost(TIMEOUT).ignoreExceptions().until(() -> running.values().stream()
-                .allMatch(node -> node.log.barrier(TIMEOUT).join() > 0));
+        await().atMost(TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> running.values().stream()
+                        .allMatch(node -> node.log.barrier(TIMEOUT).join() > 0));
     }
 
     /** Also checks that every node has all earlier writes. */
@@ -155,10 +160,12 @@ class FormatUpgradeTest {
             assertThat(node.writes.append(new Command.PutEntry(new Entry("key/" + written++, ""))))
                     .isInstanceOf(WriteOutcome.Committed.class);
         }
-        await().atMost(TIMEOUT).untilAsserted(() -> assertThat(running.values())
-                .allSatisfy(node -> assertThat(node.machine.state().desired().all())
-                        .filteredOn(set -> set.head().startsWith("key/"))
-                        .hasSize(written)));
+        await().atMost(TIMEOUT)
+                .untilAsserted(() -> assertThat(running.values())
+                        .allSatisfy(node -> assertThat(
+                                        node.machine.state().desired().all())
+                                .filteredOn(set -> set.head().startsWith("key/"))
+                                .hasSize(written)));
     }
 
     private WriteOutcome writeNewCommand() {
@@ -177,8 +184,9 @@ class FormatUpgradeTest {
 
         assertThat(writeNewCommand())
                 .as(reason)
-                .isInstanceOfSatisfying(WriteOutcome.Unavailable.class, refused -> assertThat(refused.message())
-                        .contains("needs format level " + NEXT.highest()));
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Unavailable.class,
+                        refused -> assertThat(refused.message()).contains("needs format level " + NEXT.highest()));
         writeOnEveryNode();
         assertThat(leader.machine.state().level()).as(reason).isLessThan(NEXT.highest());
         assertThat(leader.machine.state().clusters().all()).as(reason).isEmpty();

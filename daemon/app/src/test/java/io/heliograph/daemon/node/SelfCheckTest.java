@@ -23,8 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SelfCheckTest {
 
-    private static final String VALID =
-            """
+    private static final String VALID = """
             group: orders
             node: { id: dc1, data-dir: data }
             http: { listen: "127.0.0.1:3000" }

@@ -29,16 +29,13 @@ class StoreSecurityTest {
     }
 
     private Configuration kubernetes(String setting) throws Exception {
-        Files.writeString(
-                directory.resolve("kubeconfig"),
-                """
+        Files.writeString(directory.resolve("kubeconfig"), """
     apiVersion: v1
     kind: Config
     current-context: c
     clusters: [{ name: c, cluster: { server: "https://api", %s } }]
     contexts: [{ name: c, context: { cluster: c } }]
-    """
-                        .formatted(setting));
+    """.formatted(setting));
         return load("type: kubernetes, namespace: db, kubeconfig: kubeconfig");
     }
 
@@ -103,9 +100,7 @@ class StoreSecurityTest {
 
     @Test
     void when_a_kubeconfig_sends_a_token_over_http_then_there_is_a_warning() throws Exception {
-        Files.writeString(
-                directory.resolve("kubeconfig"),
-                """
+        Files.writeString(directory.resolve("kubeconfig"), """
                 current-context: c
                 clusters: [{ name: c, cluster: { server: "http://api:8080" } }]
                 users: [{ name: u, user: { token: s3cret } }]

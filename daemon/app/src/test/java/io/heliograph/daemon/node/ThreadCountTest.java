@@ -45,9 +45,10 @@ class ThreadCountTest {
 
             addClusters(node, 1, CLUSTERS);
 
-            await().atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(threadsOfNode())
-                    .as(() -> "threads by pool: " + threadsByPool())
-                    .isLessThan(withOne + 10));
+            await().atMost(Patience.seconds(30))
+                    .untilAsserted(() -> assertThat(threadsOfNode())
+                            .as(() -> "threads by pool: " + threadsByPool())
+                            .isLessThan(withOne + 10));
             System.out.println("threads: " + withOne + " with one cluster, " + threadsOfNode() + " with " + CLUSTERS);
         }
     }
@@ -69,10 +70,11 @@ class ThreadCountTest {
                     cluster,
                     cluster.settings().orElseThrow().withPolicy(FailoverPolicy.asynchronous(5_000, List.of())));
         }
-        await().atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
-                        node.client.get("/v1/clusters").json().findValuesAsText("candidate"))
-                .filteredOn(candidate -> candidate.startsWith("127."))
-                .hasSize(to));
+        await().atMost(Patience.seconds(30))
+                .untilAsserted(
+                        () -> assertThat(node.client.get("/v1/clusters").json().findValuesAsText("candidate"))
+                                .filteredOn(candidate -> candidate.startsWith("127."))
+                                .hasSize(to));
     }
 
     private static long threadsOfNode() {

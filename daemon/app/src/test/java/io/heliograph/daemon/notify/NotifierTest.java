@@ -243,10 +243,7 @@ class NotifierTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             2 | NOT_ACKNOWLEDGED      | none | a: No acknowledged write was lost. 127.0.0.1:1 has returned with 2 unconfirmed commits
             0 | UNKNOWN               | none | a: No acknowledged write was lost. 127.0.0.1:1 has returned with no transaction
             2 | POSSIBLY_ACKNOWLEDGED | lost | a: Writes were lost: at least 2 transactions of 127.0.0.1:1.

@@ -136,10 +136,7 @@ class ReceiversTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             400 | ''                            | REJECTED    | 0
             302 | ''                            | FAILED      | 0
             403 | ''                            | FAILED      | 0
@@ -223,10 +220,7 @@ class ReceiversTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             https://chat.example.com | ''                   | secure
             http://chat.example.com  | ample.com,10.0.0.0/8 | plain
             https://chat.example.com | a, .Example.com      | none
@@ -275,10 +269,11 @@ class ReceiversTest {
             attempts = Stream.generate(() -> program.send(EVENT)).limit(20).toList();
         }
 
-        assertThat(attempts).allSatisfy(attempt -> assertThat(
-                        attempt.get(Patience.seconds(10).toMillis(), TimeUnit.MILLISECONDS)
-                                .error())
-                .startsWith("killed"));
+        assertThat(attempts)
+                .allSatisfy(attempt -> assertThat(
+                                attempt.get(Patience.seconds(10).toMillis(), TimeUnit.MILLISECONDS)
+                                        .error())
+                        .startsWith("killed"));
     }
 
     @Test
@@ -293,9 +288,10 @@ class ReceiversTest {
             attempt.cancel(true);
 
             // a zombie has no command
-            await().atMost(Patience.seconds(10)).until(() -> ProcessHandle.of(child)
-                    .flatMap(each -> each.info().command())
-                    .isEmpty());
+            await().atMost(Patience.seconds(10))
+                    .until(() -> ProcessHandle.of(child)
+                            .flatMap(each -> each.info().command())
+                            .isEmpty());
         }
     }
 }

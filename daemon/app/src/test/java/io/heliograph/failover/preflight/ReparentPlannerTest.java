@@ -115,9 +115,10 @@ class ReparentPlannerTest {
     private void assertPromotes(Plan plan, FakeDatabase expected) {
         assertThat(plan.candidate()).as("%s", plan).isEqualTo(expected.address());
         begin(plan);
-        await().atMost(SOON).untilAsserted(() -> assertThat(expected.readOnly)
-                .as("%s", cluster().reparentOrNull())
-                .isFalse());
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(expected.readOnly)
+                        .as("%s", cluster().reparentOrNull())
+                        .isFalse());
     }
 
     private void startMaintenance(FakeDatabase server) {
@@ -482,9 +483,12 @@ class ReparentPlannerTest {
 
         WriteOutcome outcome = enable(List.of(), 5_000, new ArrayList<>());
 
-        assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
-                .hasSize(2)
-                .allMatch(warning -> warning.contains("still needs slave_net_timeout = 4")));
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Committed.class,
+                        done -> assertThat(done.warnings())
+                                .hasSize(2)
+                                .allMatch(warning -> warning.contains("still needs slave_net_timeout = 4")));
         assertThat(statements).isEmpty();
     }
 
@@ -611,12 +615,15 @@ class ReparentPlannerTest {
                 .setup()
                 .enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
 
-        assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
-                .filteredOn(warning ->
-                        !warning.startsWith(three.address() + " may still send")) // unless it has left the set
-                .singleElement()
-                .asString()
-                .contains("the master commits alone"));
+        assertThat(outcome)
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Committed.class,
+                        done -> assertThat(done.warnings())
+                                .filteredOn(warning -> !warning.startsWith(
+                                        three.address() + " may still send")) // unless it has left the set
+                                .singleElement()
+                                .asString()
+                                .contains("the master commits alone"));
         await().atMost(SOON).until(() -> cluster().roles().isProtected());
         assertThat(cluster().roles().semiSyncSet()).containsExactly(two.address());
     }

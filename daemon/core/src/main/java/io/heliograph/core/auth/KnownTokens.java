@@ -66,8 +66,9 @@ public final class KnownTokens implements Supplier<Tokens> {
 
     private static Tokens merge(Tokens ofFile, AccessTokens ofGroup) {
         Map<String, Token> all = new HashMap<>();
-        ofGroup.byName().forEach((name, token) -> token(token, ofGroup.isSuspended(name))
-                .ifPresent(known -> all.put(name, known)));
+        ofGroup.byName()
+                .forEach((name, token) ->
+                        token(token, ofGroup.isSuspended(name)).ifPresent(known -> all.put(name, known)));
         all.putAll(ofFile(ofFile, ofGroup));
         return new Tokens(all, ofFile.certificates());
     }

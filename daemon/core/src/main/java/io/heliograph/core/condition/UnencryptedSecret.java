@@ -17,8 +17,9 @@ public record UnencryptedSecret(String fact, String step) {
     public static Optional<ActiveCondition> condition(List<UnencryptedSecret> all) {
         String steps = all.stream().map(UnencryptedSecret::step).distinct().collect(Collectors.joining(" "));
         List<String> facts = all.stream().map(UnencryptedSecret::fact).toList();
-        return facts.stream().findFirst().map(first -> ActiveCondition.of(
-                        Condition.UNENCRYPTED_SECRET, first, Remedy.of(steps))
-                .withFacts(facts.subList(1, facts.size())));
+        return facts.stream()
+                .findFirst()
+                .map(first -> ActiveCondition.of(Condition.UNENCRYPTED_SECRET, first, Remedy.of(steps))
+                        .withFacts(facts.subList(1, facts.size())));
     }
 }

@@ -102,7 +102,9 @@ public record Configuration(
             @Key(type = Key.ADDRESS) String listen,
             @Key(fallback = "750ms", range = "100ms to 60s") Duration electionTimeout,
             @Key Map<String, Member> members,
-            @Key(none = true, block = RaftTls.class) @Nullable TlsFiles tls) {
+
+            @Key(none = true, block = RaftTls.class) @Nullable
+            TlsFiles tls) {
         public Raft {
             members = Collections.unmodifiableMap(new TreeMap<>(members));
         }
@@ -113,7 +115,9 @@ public record Configuration(
      *     including this one.
      * @param http URL at which nodes and clients reach this member's HTTP API.
      */
-    public record Member(@Key(type = Key.ADDRESS) String raft, @Key(type = Key.URL) String http) {}
+    public record Member(
+            @Key(type = Key.ADDRESS) String raft,
+            @Key(type = Key.URL) String http) {}
 
     /**
      * @param certificate This node's [TLS certificate](../how-to/tls.md) (PEM). It must name the host of the node's
@@ -121,7 +125,8 @@ public record Configuration(
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param ca CA certificates that verify the other nodes (PEM).
      */
-    record RaftTls(@Key Path certificate, @Key Path key, @Key Path ca) {}
+    record RaftTls(
+            @Key Path certificate, @Key Path key, @Key Path ca) {}
 
     /**
      * @param listen Address on which this node serves the API, the web page, health checks and metrics. Unless you set
@@ -164,7 +169,10 @@ public record Configuration(
      * @param clientCa CA certificates that verify clients, so that they can log in with a certificate. By default, the
      *     node does not ask clients for a certificate.
      */
-    public record HttpTls(@Key Path certificate, @Key Path key, @Key @Nullable Path clientCa) {}
+    public record HttpTls(
+            @Key Path certificate,
+            @Key Path key,
+            @Key @Nullable Path clientCa) {}
 
     /**
      * @param masterPrefix Prefix of the keys that hold the masters, as in `mysql/master/orders`. It must be the same on
@@ -175,14 +183,19 @@ public record Configuration(
      *     key is allowed, so Heliograph writes only masters.
      */
     public record Kv(
-            @Key(type = "key, 1 to 100 bytes", fallback = "mysql/master") String masterPrefix,
-            @Key(type = "key, 1 to 100 bytes", fallback = "mysql/replicas") String replicaPrefix,
+            @Key(type = "key, 1 to 100 bytes", fallback = "mysql/master")
+            String masterPrefix,
+
+            @Key(type = "key, 1 to 100 bytes", fallback = "mysql/replicas")
+            String replicaPrefix,
+
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**
      * @param afterFailover The node takes a snapshot this long after a master or a cluster's settings have changed.
      */
-    public record Snapshot(@Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
+    public record Snapshot(
+            @Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
 
     /** Log levels; each one includes those before it. */
     public enum LogLevel {
@@ -307,8 +320,13 @@ public record Configuration(
             @Key(fallback = "600s", range = "10s to 86400s") Duration failoverLimitPeriod,
             @Key(reload = true) @Nullable DatabaseLoginFiles mysql,
             @Key(reload = true) @Nullable DatabaseLoginFiles postgresql,
-            @Key(reload = true, block = AdminLogin.class) @Nullable UserLogin admin,
-            @Key(reload = true, block = ReplicationLogin.class) @Nullable UserLogin replication,
+
+            @Key(reload = true, block = AdminLogin.class) @Nullable
+            UserLogin admin,
+
+            @Key(reload = true, block = ReplicationLogin.class) @Nullable
+            UserLogin replication,
+
             @Key(reload = true) Map<String, ClusterLogins> clusters) {
         /** Monitors nothing. */
         public static final Topology NONE = new Topology(
@@ -521,7 +539,10 @@ public record Configuration(
      * @param certificate Client certificate (PEM). You must also set `key`.
      * @param key Private key of the client certificate (PEM, not encrypted).
      */
-    public record ClientTlsFiles(@Key Path ca, @Key @Nullable Path certificate, @Key @Nullable Path key) {
+    public record ClientTlsFiles(
+            @Key Path ca,
+            @Key @Nullable Path certificate,
+            @Key @Nullable Path key) {
 
         /** Client certificate and key; null for none. */
         public @Nullable TlsFiles own() {
@@ -594,9 +615,15 @@ public record Configuration(
             @Key(type = Key.URL) String url,
             @Key @Nullable Path tokenFile,
             @Key(none = true) @Nullable ConsulTls tls,
-            @Key(type = "local, all, or a list of names", fallback = "local") List<String> datacenters,
+
+            @Key(type = "local, all, or a list of names", fallback = "local")
+            List<String> datacenters,
+
             @Key(fallback = "true") boolean services,
-            @Key(type = "name with {alias}", fallback = ServiceTemplate.DEFAULT_NAME) String serviceName,
+
+            @Key(type = "name with {alias}", fallback = ServiceTemplate.DEFAULT_NAME)
+            String serviceName,
+
             @Key(type = "tags, separated by commas") List<String> serviceTags,
             ConsulEnvironment environment,
             @Key(inline = true) StoreOptions options)
@@ -706,7 +733,10 @@ public record Configuration(
             @Key(type = "JDBC URL") String url,
             @Key @Nullable String user,
             @Key @Nullable Path passwordFile,
-            @Key(type = "name of a table", fallback = JdbcSettings.DEFAULT_TABLE) String table,
+
+            @Key(type = "name of a table", fallback = JdbcSettings.DEFAULT_TABLE)
+            String table,
+
             @Key(inline = true) StoreOptions options)
             implements Store {
         /**

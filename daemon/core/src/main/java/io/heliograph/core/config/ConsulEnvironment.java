@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param isVerified false to accept any certificate of the agent
  * @param note which variables are used and which are ignored, in one line without their values; empty if none is set
  */
-public record ConsulEnvironment(@Nullable String token, @Nullable String basicAuth, boolean isVerified, String note) {
+public record ConsulEnvironment(
+        @Nullable String token, @Nullable String basicAuth, boolean isVerified, String note) {
 
     /** No variable is set. */
     public static final ConsulEnvironment NONE = new ConsulEnvironment(null, null, true, "");

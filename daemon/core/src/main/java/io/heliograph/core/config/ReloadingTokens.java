@@ -23,7 +23,8 @@ public final class ReloadingTokens implements Supplier<Tokens> {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadingTokens.class);
     private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
-    private record FileVersion(Object changed, long size, @Nullable Object key) {}
+    private record FileVersion(
+            Object changed, long size, @Nullable Object key) {}
 
     private final Path file;
     private final InstantSource clock;

@@ -44,8 +44,9 @@ public final class TokensFile {
         named.keys().forEach(name -> token(name, named.section(name)).ifPresent(token -> tokens.put(name, token)));
         Map<String, Caller> certificates = new LinkedHashMap<>();
         Section subjects = root.section("certificates");
-        subjects.keys().forEach(subject -> certificate(subjects.section(subject))
-                .ifPresent(caller -> certificates.put(subject, caller)));
+        subjects.keys()
+                .forEach(subject ->
+                        certificate(subjects.section(subject)).ifPresent(caller -> certificates.put(subject, caller)));
         root.done();
         source.throwProblems();
         return new Tokens(tokens, certificates);

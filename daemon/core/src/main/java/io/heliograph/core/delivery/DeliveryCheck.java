@@ -97,7 +97,8 @@ public final class DeliveryCheck {
             Report report = response.filter(Report::isCurrent).orElse(null);
             if (report != null) {
                 known.after(new Command.RecordStores(node, report.stores)).of(node).stream()
-                        .filter(store -> !receiving.contains(store.target()) && !isInMaintenance(store.target().location(), known))
+                        .filter(store -> !receiving.contains(store.target())
+                                && !isInMaintenance(store.target().location(), known))
                         .forEach(store -> problems.add("the store " + store.path() + " "
                                 + (store.isMissing()
                                         ? "is missing from its node's configuration"
@@ -113,7 +114,10 @@ public final class DeliveryCheck {
 
     /** @param location see {@link KnownStore.Target#location} */
     private boolean isInMaintenance(String location, KnownStores known) {
-        String dataCentre = known.of(location).stream().map(KnownStore::dataCentre).findFirst().orElse(location);
+        String dataCentre = known.of(location).stream()
+                .map(KnownStore::dataCentre)
+                .findFirst()
+                .orElse(location);
         return state.get().dataCentreMaintenance().containsKey(dataCentre);
     }
 

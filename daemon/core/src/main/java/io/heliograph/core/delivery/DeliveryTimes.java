@@ -92,7 +92,9 @@ final class DeliveryTimes {
             isStarted = true;
             before = all.isEmpty() ? Revision.NONE : all.get(all.size() - 1).revision();
         }
-        if (all == seen) {
+        @SuppressWarnings("ReferenceEquality") // the history replaces its list at each change
+        boolean isUnchanged = all == seen;
+        if (isUnchanged) {
             return;
         }
         Revision newest =

@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  * @param stored its keys in the store; null if they were deleted
  */
 public record NewerMaster(
-        String store, String alias, Revision revision, @Nullable Master known, @Nullable StoredMaster stored) {
+        String store,
+        String alias,
+        Revision revision,
+        @Nullable Master known,
+        @Nullable StoredMaster stored) {
 
     /** The command that makes it the group's master; empty if the store does not name it completely. */
     public Optional<KeepMaster> command(String prefix, long millis) {

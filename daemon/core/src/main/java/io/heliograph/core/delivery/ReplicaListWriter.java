@@ -89,25 +89,28 @@ final class ReplicaListWriter {
         // after a timeout, a list is written alone, so that it cannot block the others
         head.listTimeouts = result.isOutage() ? head.listTimeouts + 1 : 0;
         head.listProblem = null;
-        if (result instanceof Delivered || result instanceof AlreadyCurrent) {
-            worker.settleAccepted(write, result, wasRefused);
-        } else if (result instanceof Rejected rejected) {
-            if (!wasRefused && !write.set().isDeletion()) {
-                LOG.warn("Store {} rejects the replica list {}: {}; retrying", store, head.name, rejected.reason());
+        switch (result) {
+            case Delivered _, AlreadyCurrent _ -> worker.settleAccepted(write, result, wasRefused);
+            case Rejected rejected -> {
+                if (!wasRefused && !write.set().isDeletion()) {
+                    LOG.warn("Store {} rejects the replica list {}: {}; retrying", store, head.name, rejected.reason());
+                }
+                // turning the option off must end the warning in a store that has never allowed the list
+                head.listProblem = write.set().isDeletion() && head.delivered == null ? null : rejected.reason();
+                worker.park(write, PARKED_PAUSE);
             }
-            // turning the option off must end the warning in a store that has never allowed the list
-            head.listProblem = write.set().isDeletion() && head.delivered == null ? null : rejected.reason();
-            worker.park(write, PARKED_PAUSE);
-        } else if (result instanceof Fenced) {
-            head.settle();
-            worker.park(write, PARKED_PAUSE);
-        } else {
-            if (head.listTimeouts > 1) {
-                head.listProblem = "the store does not respond to its writes";
-            } else if (result instanceof Conflict conflict) {
-                head.listProblem = conflict.detail();
+            case Fenced _ -> {
+                head.settle();
+                worker.park(write, PARKED_PAUSE);
             }
-            worker.park(write, DeliveryWorker.pause(RETRY_INTERVAL, Math.max(1, head.listTimeouts)));
+            default -> {
+                if (head.listTimeouts > 1) {
+                    head.listProblem = "the store does not respond to its writes";
+                } else if (result instanceof Conflict conflict) {
+                    head.listProblem = conflict.detail();
+                }
+                worker.park(write, DeliveryWorker.pause(RETRY_INTERVAL, Math.max(1, head.listTimeouts)));
+            }
         }
     }
 

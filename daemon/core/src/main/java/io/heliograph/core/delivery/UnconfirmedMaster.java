@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param held the newest revision of the cluster that the store has confirmed since its node started, if any
  * @param read the address that the last drift check has read from the head key; null if it has read none
  */
-public record UnconfirmedMaster(String alias, Revision held, @Nullable HostPort read, Progress progress) {
+public record UnconfirmedMaster(
+        String alias, Revision held, @Nullable HostPort read, Progress progress) {
 
     /** Why the store does not have the write set. */
     public enum Progress {

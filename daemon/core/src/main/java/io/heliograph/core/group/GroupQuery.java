@@ -45,8 +45,10 @@ public final class GroupQuery<Q, A> {
         this.subject = "heliograph-" + format.name;
         this.format = format;
         this.own = own;
-        log.serve(subject, request -> respond(() -> format.requests.decode(request))
-                .thenApplyAsync(format.responses::encode, EXECUTOR));
+        log.serve(
+                subject,
+                request -> respond(() -> format.requests.decode(request))
+                        .thenApplyAsync(format.responses::encode, EXECUTOR));
     }
 
     /** A query that has no arguments. */

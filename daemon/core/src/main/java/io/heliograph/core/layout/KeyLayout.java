@@ -271,8 +271,9 @@ public final class KeyLayout {
 
     /** Whether both layouts can use the same key for a master. */
     public boolean conflictsWith(KeyLayout other, String masterPrefix) {
-        return templatesOrClassic().stream().anyMatch(mine -> other.templatesOrClassic().stream()
-                .anyMatch(theirs -> mine.clashesWith(theirs, masterPrefix)));
+        return templatesOrClassic().stream()
+                .anyMatch(mine ->
+                        other.templatesOrClassic().stream().anyMatch(theirs -> mine.clashesWith(theirs, masterPrefix)));
     }
 
     private List<KeyTemplate> templatesOrClassic() {

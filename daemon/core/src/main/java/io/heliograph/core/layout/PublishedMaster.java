@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param alias alias of the cluster
  * @param masterOrNull the master; null if the write set deletes or empties its keys
  */
-record PublishedMaster(String prefix, String alias, @Nullable Master masterOrNull) {
+record PublishedMaster(
+        String prefix, String alias, @Nullable Master masterOrNull) {
 
     /** Suffixes of a master's keys, after the head. */
     static final List<String> SUFFIXES = new Master(new HostPort("none", 1), "", "")

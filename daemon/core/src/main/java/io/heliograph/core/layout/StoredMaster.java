@@ -28,8 +28,9 @@ public record StoredMaster(Map<String, String> values) {
     /** Whether the keys have the values that this master would give them. */
     public boolean matches(Master master) {
         return !isBlank()
-                && values.entrySet().stream().allMatch(each -> ValueTemplate.valueOf(each.getKey(), "", master)
-                        .equals(each.getValue()));
+                && values.entrySet().stream()
+                        .allMatch(each ->
+                                ValueTemplate.valueOf(each.getKey(), "", master).equals(each.getValue()));
     }
 
     /** Empty if the keys lack the host or the port. */

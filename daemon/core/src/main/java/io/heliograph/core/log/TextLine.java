@@ -32,9 +32,11 @@ final class TextLine {
                 .append('\n');
         IThrowableProxy failure = event.getThrowableProxy();
         if (failure != null) {
-            ThrowableProxyUtil.asString(failure).lines().forEach(each -> line.append(INDENT)
-                    .append(SafeText.line(each.replace("\t", INDENT)))
-                    .append('\n'));
+            ThrowableProxyUtil.asString(failure)
+                    .lines()
+                    .forEach(each -> line.append(INDENT)
+                            .append(SafeText.line(each.replace("\t", INDENT)))
+                            .append('\n'));
         }
         return line.toString();
     }

@@ -40,8 +40,8 @@ public record Intent(List<String> subjects, String value) {
                     case PROMOTE_MASTER -> ofMaster(((Command.PromoteMaster) command).command());
                     case BEGIN_REPARENT -> of(command, "cluster", ((Command.BeginReparent) command).alias(), "master");
                     case ABORT_REPARENT -> of("abort", "cluster", ((Command.AbortReparent) command).alias(), "master");
-                    case ADD_CLUSTER -> ofRegistration(
-                            ((Command.AddCluster) command).command().alias());
+                    case ADD_CLUSTER ->
+                        ofRegistration(((Command.AddCluster) command).command().alias());
                     case DECLARE_CLUSTER -> ofRegistration(((Command.DeclareCluster) command).alias());
                     case CONFIGURE_CLUSTER -> ofSettings((Command.ConfigureCluster) command);
                     case REMOVE_CLUSTER -> of("remove", "cluster", ((Command.RemoveCluster) command).alias());
@@ -49,31 +49,35 @@ public record Intent(List<String> subjects, String value) {
                     case SET_ALIAS -> ofRename((Command.SetAlias) command);
                     case PAUSE -> ofPause((Command.Pause) command);
                     case BEGIN_MAINTENANCE -> ofPause(((Command.BeginMaintenance) command).pause());
-case MAINTAIN_DATA_CENTRE -> ofDataCentre((Command.MaintainDataCentre) command);
-case ACKNOWLEDGE -> of("", "cluster", ((Command.Acknowledge) command).alias(), "acknowledgement");
-                    case REJOIN -> ofServer(
-                            command, ((Command.Rejoin) command).alias(), ((Command.Rejoin) command).server());
-                    case DECLARE_STOPPED -> ofServer(
-                            command,
-                            ((Command.DeclareStopped) command).alias(),
-                            ((Command.DeclareStopped) command).server());
-                    case BEGIN_REBUILD -> ofServer(
-                            command,
-                            ((Command.BeginRebuild) command).alias(),
-                            ((Command.BeginRebuild) command).server());
-                    case ABORT_REBUILD -> ofServer(
-                            command,
-                            ((Command.AbortRebuild) command).alias(),
-                            ((Command.AbortRebuild) command).server());
-                    case PUT_ENTRY -> of(
-                            command, "key", ((Command.PutEntry) command).entry().key());
+                    case MAINTAIN_DATA_CENTRE -> ofDataCentre((Command.MaintainDataCentre) command);
+                    case ACKNOWLEDGE -> of("", "cluster", ((Command.Acknowledge) command).alias(), "acknowledgement");
+                    case REJOIN ->
+                        ofServer(command, ((Command.Rejoin) command).alias(), ((Command.Rejoin) command).server());
+                    case DECLARE_STOPPED ->
+                        ofServer(
+                                command,
+                                ((Command.DeclareStopped) command).alias(),
+                                ((Command.DeclareStopped) command).server());
+                    case BEGIN_REBUILD ->
+                        ofServer(
+                                command,
+                                ((Command.BeginRebuild) command).alias(),
+                                ((Command.BeginRebuild) command).server());
+                    case ABORT_REBUILD ->
+                        ofServer(
+                                command,
+                                ((Command.AbortRebuild) command).alias(),
+                                ((Command.AbortRebuild) command).server());
+                    case PUT_ENTRY ->
+                        of(command, "key", ((Command.PutEntry) command).entry().key());
                     case DELETE_ENTRY -> of(command, "key", ((Command.DeleteEntry) command).key());
-                    case CREATE_TOKEN -> of(
-                            command,
-                            "token",
-                            ((Command.CreateToken) command).token().name());
+                    case CREATE_TOKEN ->
+                        of(
+                                command,
+                                "token",
+                                ((Command.CreateToken) command).token().name());
                     case REVOKE_TOKEN -> of("revoke", "token", ((Command.RevokeToken) command).name());
-                        // These repeat or raise what is there, or are rejected when the state has changed.
+                    // These repeat or raise what is there, or are rejected when the state has changed.
                     case BARRIER,
                             SUBMIT_MASTERS,
                             RAISE_EPOCH,

@@ -68,8 +68,10 @@ public sealed interface WriteOutcome {
      * @param problems the causes, one line each; empty if the message has them
      */
     record Refused(
-            CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual, List<String> problems)
-            implements Refusal {
+            CommandResult.@Nullable Reason reason,
+            String message,
+            @Nullable HostPort actual,
+            List<String> problems) implements Refusal {
 
         public Refused(CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual) {
             this(reason, message, actual, List.of());

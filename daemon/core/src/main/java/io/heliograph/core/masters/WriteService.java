@@ -299,8 +299,9 @@ public final class WriteService {
         List<String> wanted =
                 names.apply(server.host()).filter(name -> !name.isEmpty()).toList();
         Stream<RegisteredCluster> byMaster = Stream.concat(
-                        wanted.stream(), resolved.keySet().stream().filter(host -> names.apply(host)
-                                .anyMatch(wanted::contains)))
+                        wanted.stream(),
+                        resolved.keySet().stream()
+                                .filter(host -> names.apply(host).anyMatch(wanted::contains)))
                 .flatMap(host -> clusters.withMasterOn(host, server.port()));
         List<String> owners = Stream.concat(byMaster, clusters.monitored().stream())
                 .filter(cluster ->
@@ -435,8 +436,11 @@ public final class WriteService {
     public WriteOutcome rename(String alias, String to) {
         Optional<String> oldHead = state.get().clusters().get(alias).map(RegisteredCluster::head);
         WriteOutcome outcome = append(new SetAlias(alias, to, prefix, clock.millis()));
-        if (outcome instanceof WriteOutcome.Committed done && done.changed() && state.get().level() < FormatLevel.FORMER_ALIASES) {
-            oldHead.ifPresent(head -> LOG.warn("Alias changed to {}; at format level 1, the key {} no longer follows the master", to, head));
+        if (outcome instanceof WriteOutcome.Committed done
+                && done.changed()
+                && state.get().level() < FormatLevel.FORMER_ALIASES) {
+            oldHead.ifPresent(head -> LOG.warn(
+                    "Alias changed to {}; at format level 1, the key {} no longer follows the master", to, head));
         }
         return outcome;
     }
@@ -445,13 +449,20 @@ public final class WriteService {
      * Removes a cluster. An alias that is not registered is no error, and can still have keys to delete.
      */
     public WriteOutcome remove(String alias, boolean deletesKeys) {
-        WriteOutcome outcome = append(deletesKeys ? new Command.DeleteCluster(alias) : new Command.RemoveCluster(alias));
-        if (!(outcome instanceof WriteOutcome.Refused refused) || refused.reason() != CommandResult.Reason.UNKNOWN_CLUSTER) {
+        WriteOutcome outcome =
+                append(deletesKeys ? new Command.DeleteCluster(alias) : new Command.RemoveCluster(alias));
+        if (!(outcome instanceof WriteOutcome.Refused refused)
+                || refused.reason() != CommandResult.Reason.UNKNOWN_CLUSTER) {
             return outcome;
         }
         String head = state.get().clusters().formerAliases().headOf(alias).orElse(prefix + "/" + alias);
         // a plain entry has only one key
-        return deletesKeys && state.get().desired().get(head).filter(set -> set.keys().size() > 1).isPresent()
+        return deletesKeys
+                        && state.get()
+                                .desired()
+                                .get(head)
+                                .filter(set -> set.keys().size() > 1)
+                                .isPresent()
                 ? append(new Command.DeleteEntry(head))
                 : WriteOutcome.Committed.UNCHANGED;
     }
@@ -471,10 +482,13 @@ public final class WriteService {
     }
 
     private WriteOutcome submit(String name, Function<ClusterRegistry, Optional<RegisteredCluster>> find) {
-        return catchUp().orElseGet(() -> find.apply(state.get().clusters())
-                .map(cluster -> submit(List.of(cluster)))
-                .orElseGet(() -> new WriteOutcome.Refused(
-                        CommandResult.Reason.UNKNOWN_CLUSTER, "no cluster has the alias '" + name + "'", null)));
+        return catchUp()
+                .orElseGet(() -> find.apply(state.get().clusters())
+                        .map(cluster -> submit(List.of(cluster)))
+                        .orElseGet(() -> new WriteOutcome.Refused(
+                                CommandResult.Reason.UNKNOWN_CLUSTER,
+                                "no cluster has the alias '" + name + "'",
+                                null)));
     }
 
     /** Publishes the masters of all clusters again. */
@@ -685,8 +699,9 @@ public final class WriteService {
 
     /** Appends a command that needs no key prefix, IP addresses or time of this node. */
     public WriteOutcome append(Command command) {
-        return Intent.of(command).map(intent -> append(command, intent)).orElseGet(() -> startAppend(command)
-                .join());
+        return Intent.of(command)
+                .map(intent -> append(command, intent))
+                .orElseGet(() -> startAppend(command).join());
     }
 
     private WriteOutcome append(Command command, Intent intent) {

@@ -53,7 +53,8 @@ final class ReopeningAdapter implements StoreAdapter {
     }
 
     /** A file that was replaced differs in at least one of these. */
-    private record FileVersion(FileTime modified, long size, @Nullable Object inode) {}
+    private record FileVersion(
+            FileTime modified, long size, @Nullable Object inode) {}
 
     private final String name;
     private final Source<List<Path>> files;

@@ -137,7 +137,7 @@ public final class StoreManager implements AutoCloseable {
         Set<String> wanted = next.stream().map(Store::name).collect(Collectors.toSet());
         for (String gone :
                 open.keySet().stream().filter(name -> !wanted.contains(name)).toList()) {
-            open.remove(gone).remove();
+            Objects.requireNonNull(open.remove(gone)).remove();
             changes.add("store " + gone + " removed");
         }
         started = List.copyOf(open.values());

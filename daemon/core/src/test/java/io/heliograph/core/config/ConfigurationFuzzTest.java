@@ -27,8 +27,7 @@ class ConfigurationFuzzTest {
     /** Never changed: the loader resolves the host of {@code http.listen}, and tests must not use DNS. */
     private static final String FIRST_LINE = "http: { listen: \"127.0.0.1:3000\" }\n";
 
-    private static final byte[] GOOD = (FIRST_LINE
-                    + """
+    private static final byte[] GOOD = (FIRST_LINE + """
                     group: orders
                     node: { id: dc1, data-dir: data }
                     raft:
@@ -41,8 +40,7 @@ class ConfigurationFuzzTest {
                     - { name: z, type: zookeeper, connect: "z", timeout: 1s }
                     - { name: c, type: consul, url: "http://127.0.0.1:1", token-file: nosuch }
                     - { name: j, type: jdbc, url: "jdbc:sqlite:x", table: t }
-                    """)
-            .getBytes(StandardCharsets.UTF_8);
+                    """).getBytes(StandardCharsets.UTF_8);
     private static final String SYNTAX = "{}[]:,&*!|>'\"%@`#-?~\n \t\\/.0";
 
     /** Characters that could forge lines or control a terminal. */

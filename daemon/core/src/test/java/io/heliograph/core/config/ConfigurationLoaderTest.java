@@ -31,8 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** All keys and their defaults. */
 class ConfigurationLoaderTest {
 
-    private static final String EVERYTHING =
-            """
+    private static final String EVERYTHING = """
             group: orders
             node: { id: dc1, data-dir: /var/lib/heliograph }
             raft:
@@ -164,9 +163,7 @@ class ConfigurationLoaderTest {
 
     @Test
     void when_only_required_keys_of_a_store_are_set_then_the_others_have_these_defaults() throws Exception {
-        Configuration read = config.load(
-                ConfigFile.MINIMAL
-                        + """
+        Configuration read = config.load(ConfigFile.MINIMAL + """
                 stores:
                   - { name: c, type: consul, url: "https://consul:8501" }
                   - { name: z, type: zookeeper, connect: "zk/chroot" }
@@ -208,8 +205,7 @@ class ConfigurationLoaderTest {
     @Test
     void when_the_file_is_json_then_the_configuration_is_the_same() throws Exception {
         Configuration yaml = config.load(ConfigFile.MINIMAL);
-        Configuration json = config.load(
-                """
+        Configuration json = config.load("""
                 {
                   "group": "orders",
                   "node": {"id": "dc1", "data-dir": "data"},

@@ -113,9 +113,7 @@ class ConfigurationProblemsTest {
 
     @Test
     void when_there_are_several_problems_then_all_are_reported_at_once() {
-        assertThat(
-                        config.problems(
-                                """
+        assertThat(config.problems("""
                         groupp: orders
                         node: { id: "dc 1", data-dir: data }
                         raft:

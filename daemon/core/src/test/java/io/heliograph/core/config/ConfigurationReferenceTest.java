@@ -192,9 +192,10 @@ class ConfigurationReferenceTest {
                 case "consul" -> document.put("stores[].url", "http://127.0.0.1:8500");
                 case "zookeeper" -> document.put("stores[].connect", "127.0.0.1:2181");
                 case "etcd" -> document.put("stores[].endpoints", "http://127.0.0.1:2379");
-                case "kubernetes" -> document.put("stores[].namespace", "databases")
-                        .put("stores[].url", "https://127.0.0.1:6443")
-                        .put("stores[].service-account", "account");
+                case "kubernetes" ->
+                    document.put("stores[].namespace", "databases")
+                            .put("stores[].url", "https://127.0.0.1:6443")
+                            .put("stores[].service-account", "account");
                 default -> document.put("stores[].url", "jdbc:sqlite:x");
             }
         }

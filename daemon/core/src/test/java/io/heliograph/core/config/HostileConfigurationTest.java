@@ -50,11 +50,13 @@ class HostileConfigurationTest {
         List<Problem> problems = new ArrayList<>();
         assertThatCode(() -> problems.addAll(problems(file))).as(what).doesNotThrowAnyException();
         assertThat(Duration.ofNanos(System.nanoTime() - start)).as(what).isLessThan(LIMIT);
-        assertThat(problems).as(what).hasSizeLessThanOrEqualTo(MOST_LINES).allSatisfy(problem -> assertThat(
-                        problem.toString())
-                .matches(LINE)
-                .hasSizeLessThan(LONGEST_LINE)
-                .doesNotContainPattern(UNSAFE));
+        assertThat(problems)
+                .as(what)
+                .hasSizeLessThanOrEqualTo(MOST_LINES)
+                .allSatisfy(problem -> assertThat(problem.toString())
+                        .matches(LINE)
+                        .hasSizeLessThan(LONGEST_LINE)
+                        .doesNotContainPattern(UNSAFE));
     }
 
     private static List<Problem> problems(Path file) {

@@ -62,16 +62,17 @@ enum HostileDocument {
             case ONE_KEY_MANY_TIMES -> full("a: 1\n");
             case MANY_STORES -> "stores:\n" + counted("- {name: s%d, type: zookeeper, connect: z}\n");
             case MANY_MEMBERS -> "raft:\n  members:\n" + counted("    m%d: {}\n");
-            case MANY_STORES_THAT_ARE_ONE -> "x: &x {name: s, " + counted("k%d: 1, ", MEGABYTE / 20) + "}\nstores: ["
-                    + "*x, ".repeat(MEGABYTE / 8) + "]";
+            case MANY_STORES_THAT_ARE_ONE ->
+                "x: &x {name: s, " + counted("k%d: 1, ", MEGABYTE / 20) + "}\nstores: [" + "*x, ".repeat(MEGABYTE / 8)
+                        + "]";
             case ITSELF -> "group: &a [*a]\nraft: &b {members: *b}\nstores: &c [*c]\n";
             case ITSELF_AS_A_KEY -> "&a {*a : 1}\n";
             case MERGED -> "a: &a {group: x}\n<<: *a\n";
             case A_LOGGER_OF_A_MILLION_PARTS -> "log: {levels: {? " + full("a.") + "a : info}}";
             case A_URL_OF_A_MILLION_PARTS -> store("consul", "url: \"http://" + full("a.") + "/\"");
             case SERVERS_WITHOUT_END -> store("zookeeper", "connect: \"" + full("a:1,") + "\"");
-            case TEMPLATES_WITHOUT_END -> store(
-                    "zookeeper", "connect: z, layout: {keys: {" + counted("\"{alias}/%d\": \"{host}\", ") + "}}");
+            case TEMPLATES_WITHOUT_END ->
+                store("zookeeper", "connect: z, layout: {keys: {" + counted("\"{alias}/%d\": \"{host}\", ") + "}}");
             default -> oddText();
         };
     }
@@ -92,13 +93,14 @@ enum HostileDocument {
             case TAGS -> "!!javax.script.ScriptEngineManager [!!java.net.URL [\"http://127.0.0.1:1/\"]]\n";
             case DIRECTIVES -> "%YAML 9.9\n%TAG ! tag:example.org,2026:\n---\n!x {}\n";
             case QUOTES_WITHOUT_END -> "group: \"" + full("\\u0041");
-            case TRAVERSAL -> ConfigFile.MINIMAL.replace("orders", "../../etc").replace("id: dc1", "id: ..")
-                    + "stores:\n- {name: \"../../x\", type: jdbc, url: \"jdbc:sqlite:x\", password-file: \"../../../../nosuch\"}\n";
+            case TRAVERSAL ->
+                ConfigFile.MINIMAL.replace("orders", "../../etc").replace("id: dc1", "id: ..")
+                        + "stores:\n- {name: \"../../x\", type: jdbc, url: \"jdbc:sqlite:x\", password-file: \"../../../../nosuch\"}\n";
             case A_DEVICE_AS_A_SECRET -> store("zookeeper", "connect: z, auth-file: /dev/zero");
             case A_DEVICE_AS_A_TOKEN -> store("consul", "url: \"http://127.0.0.1:1\", token-file: /dev/zero");
-            case DEVICES_AS_CERTIFICATES -> store(
-                            "zookeeper", "connect: z, tls: {ca: /dev/zero, certificate: /dev/zero, key: /dev/zero}")
-                    .replace("raft:\n", "raft:\n  tls: {ca: /dev/zero, certificate: /dev/zero, key: /dev/zero}\n");
+            case DEVICES_AS_CERTIFICATES ->
+                store("zookeeper", "connect: z, tls: {ca: /dev/zero, certificate: /dev/zero, key: /dev/zero}")
+                        .replace("raft:\n", "raft:\n  tls: {ca: /dev/zero, certificate: /dev/zero, key: /dev/zero}\n");
             default -> throw new IllegalStateException(name());
         };
     }

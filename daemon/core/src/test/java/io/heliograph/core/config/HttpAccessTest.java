@@ -65,9 +65,7 @@ class HttpAccessTest {
 
     @Test
     void when_the_tokens_file_is_invalid_then_all_its_problems_are_reported() throws Exception {
-        Files.writeString(
-                tokens,
-                """
+        Files.writeString(tokens, """
                 tokens:
                   alice: { role: boss, hash: "sha256$a$b" }
                   bob: { hash: secret-in-clear }
@@ -75,8 +73,7 @@ class HttpAccessTest {
                 certificates:
                   CN=x: { role: read }
                 others: {}
-                """
-                        .formatted(SecretHash.ofGenerated("x")));
+                """.formatted(SecretHash.ofGenerated("x")));
         assertThat(config.problems(AUTH))
                 .contains(
                         "t.yaml:2: tokens.alice.role: should be one of read, write, admin, not 'boss'",

@@ -48,15 +48,13 @@ class SavedFilesTest {
 
     @Test
     void when_blocks_are_merged_then_own_keys_win_and_then_the_first_block() throws Exception {
-        String merged =
-                """
+        String merged = """
                 stores:
                 - &a { name: a, type: consul, url: "http://a", timeout: 1s }
                 - &b { name: b, <<: *a, url: "http://b", drift: alert }
                 - { <<: [{ timeout: 2s }, *b], name: c }
                 """;
-        String clean =
-                """
+        String clean = """
                 stores:
                 - { name: a, type: consul, url: "http://a", timeout: 1s }
                 - { name: b, type: consul, url: "http://b", timeout: 1s, drift: alert }

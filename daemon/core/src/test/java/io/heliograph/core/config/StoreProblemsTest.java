@@ -46,10 +46,7 @@ class StoreProblemsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            textBlock =
-                    """
+    @CsvSource(delimiter = ';', textBlock = """
                     type: etcd; endpoints: is missing
                     type: etcd, endpoints: ["http://e:99999"]; endpoints: 'http://e:99999' should be a URL with a port
                     type: etcd, endpoints: ["http://e:1", "https://f:1"]; endpoints: mixes http and https
@@ -83,10 +80,7 @@ class StoreProblemsTest {
     private static final String LAYOUT = ", layout: { keys: { \"{prefix}/{alias}\": \"{host}\" } }";
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            textBlock =
-                    """
+    @CsvSource(delimiter = ';', textBlock = """
                     type: consul, url: "http://c:8500"; type: consul, url: "http://C:8500/"
                     type: consul, url: "http://c"; type: consul, url: "http://c", datacenters: all
                     type: consul, url: "http://c", datacenters: [x, y]; type: consul, url: "http://c", datacenters: [y]
@@ -105,10 +99,7 @@ class StoreProblemsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = ';',
-            textBlock =
-                    """
+    @CsvSource(delimiter = ';', textBlock = """
                     type: consul, url: "http://c"; type: consul, url: "http://d"
                     type: consul, url: "http://c", datacenters: [x]; type: consul, url: "http://c", datacenters: [y]
                     type: zookeeper, connect: "a/x"; type: zookeeper, connect: "a/y"
@@ -215,10 +206,7 @@ class StoreProblemsTest {
         Files.write(directory.resolve("large"), new byte[64 * 1024 + 1]);
         Files.write(directory.resolve("binary"), new byte[] {'p', 'a', 's', 's', (byte) 0xff});
         Files.createDirectory(directory.resolve("folder"));
-        assertThat(
-                        config.problems(
-                                ConfigFile.MINIMAL
-                                        + """
+        assertThat(config.problems(ConfigFile.MINIMAL + """
                         stores:
                         - { name: a, type: consul, url: "http://a", token-file: large }
                         - { name: b, type: consul, url: "http://b", token-file: binary }

@@ -160,9 +160,10 @@ class DeliveryTest {
         }
         await().atMost(SOON).until(() -> two.sets().equals(state.writeSets()));
         assertThat(one.sets()).isEmpty();
-        await().atMost(SOON).untilAsserted(() -> assertThat(delivery.status())
-                .extracting(StoreStatus::pending)
-                .containsExactly(20, 0));
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(delivery.status())
+                        .extracting(StoreStatus::pending)
+                        .containsExactly(20, 0));
     }
 
     @Test

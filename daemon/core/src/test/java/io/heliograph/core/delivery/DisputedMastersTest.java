@@ -104,8 +104,9 @@ class DisputedMastersTest {
 
         expectStored("orders", OLD);
         expectStored("users", C);
-        assertThat(nodes).allSatisfy(node -> assertThat(node.delivery.holds())
-                .containsExactly(new Hold("orders", Map.of("dc1", A, "dc2", B))));
+        assertThat(nodes)
+                .allSatisfy(node -> assertThat(node.delivery.holds())
+                        .containsExactly(new Hold("orders", Map.of("dc1", A, "dc2", B))));
     }
 
     @ParameterizedTest

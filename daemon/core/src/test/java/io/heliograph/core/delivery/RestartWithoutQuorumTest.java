@@ -148,8 +148,9 @@ class RestartWithoutQuorumTest {
 
         assertThat(masters()).as("only the removed cluster").containsExactly("db9");
         assertThat(store.sets().get("feature/x")).isEqualTo(before.get("feature/x"));
-        store.sets().forEach((head, set) -> assertThat(set.revision())
-                .isEqualTo(before.get(head).revision()));
+        store.sets()
+                .forEach((head, set) ->
+                        assertThat(set.revision()).isEqualTo(before.get(head).revision()));
         assertThat(store.write(layout.arrange(node.writeSet(ORDERS)).orElseThrow()))
                 .isInstanceOf(StoreResult.Fenced.class);
         assertThat(worker.status().lastError()).contains("no quorum");

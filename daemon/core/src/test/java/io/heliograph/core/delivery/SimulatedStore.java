@@ -209,9 +209,10 @@ final class SimulatedStore {
             case REQUESTS_LOST -> new Indeterminate("lost");
             case BROKEN_ADAPTER -> throw new IllegalStateException("broken");
             case REJECTS_ONE -> isTheOne(set) ? new Rejected("no") : store.write(set);
-            case TIMES_OUT_ON_ONE -> lastBatch().stream().anyMatch(SimulatedStore::isTheOne)
-                    ? new Unavailable("timed out")
-                    : store.write(set);
+            case TIMES_OUT_ON_ONE ->
+                lastBatch().stream().anyMatch(SimulatedStore::isTheOne)
+                        ? new Unavailable("timed out")
+                        : store.write(set);
             case RANDOM -> answer(Fault.values()[random.nextInt(Fault.RANDOM.ordinal())], set);
         };
     }

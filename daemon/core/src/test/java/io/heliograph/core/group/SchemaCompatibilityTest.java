@@ -108,12 +108,11 @@ class SchemaCompatibilityTest {
     private static void addFields(Descriptor message, List<Member> members) {
         for (FieldDescriptor field : message.getFields()) {
             String label = field.isRepeated() ? "repeated " : field.getContainingOneof() == null ? "" : "optional ";
-            String type =
-                    switch (field.getType()) {
-                        case MESSAGE -> field.getMessageType().getFullName();
-                        case ENUM -> field.getEnumType().getFullName();
-                        default -> field.getType().name().toLowerCase(Locale.ROOT);
-                    };
+            String type = switch (field.getType()) {
+                case MESSAGE -> field.getMessageType().getFullName();
+                case ENUM -> field.getEnumType().getFullName();
+                default -> field.getType().name().toLowerCase(Locale.ROOT);
+            };
             members.add(new Member(message, field, field.getNumber(), ": " + label + type));
         }
         message.getNestedTypes().forEach(nested -> addFields(nested, members));

@@ -222,8 +222,9 @@ class WriteServiceTest {
     @Test
     void when_a_cluster_is_registered_with_an_unknown_host_then_it_is_rejected_unless_that_is_allowed() {
         assertThat(masters.add("a", UNKNOWN, false, null))
-                .isInstanceOfSatisfying(WriteOutcome.Refused.class, refused -> assertThat(refused.message())
-                        .startsWith("the host nosuch cannot be resolved"));
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Refused.class,
+                        refused -> assertThat(refused.message()).startsWith("the host nosuch cannot be resolved"));
         assertThat(log.appended()).isZero();
 
         assertThat(warnings(masters.add("a", UNKNOWN, true, null)))
@@ -365,8 +366,9 @@ class WriteServiceTest {
         masters.publish("a", DB1, true, null, 0, "", "");
         int before = log.appended();
         assertThat(masters.publish("a", DB1, true, null, 0, "", ""))
-                .isInstanceOfSatisfying(WriteOutcome.Committed.class, same -> assertThat(same.changed())
-                        .isFalse());
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Committed.class,
+                        same -> assertThat(same.changed()).isFalse());
         assertThat(masters.refreshAddresses(List.of("a"))).isEmpty();
         assertThat(log.appended()).isEqualTo(before + 1);
 

@@ -139,9 +139,11 @@ final class ClusterController {
                             Priority.ROUTINE,
                             alias,
                             () -> inspect(server, result.value()));
-            reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
-                    .getOrDefault(former, ProbeResult.NOT_PROBED)
-                    .isReachable());
+            reconciler.drainFormerMasters(
+                    cluster,
+                    former -> probes.report(alias)
+                            .getOrDefault(former, ProbeResult.NOT_PROBED)
+                            .isReachable());
             if (cluster.needsReconciling()) {
                 advance();
             }
@@ -260,9 +262,14 @@ final class ClusterController {
         BooleanSupplier mayStart =
                 () -> context.failovers().isWaiting(alias) && !loop.isRunning() && observer.refreshEvidence();
         if (mayStart.getAsBoolean()) {
-            context.work().submit(this, Priority.DUE, alias, () -> ledCluster()
-                    .filter(cluster -> mayStart.getAsBoolean())
-                    .ifPresent(cluster -> start(observer.view(cluster))));
+            context.work()
+                    .submit(
+                            this,
+                            Priority.DUE,
+                            alias,
+                            () -> ledCluster()
+                                    .filter(cluster -> mayStart.getAsBoolean())
+                                    .ifPresent(cluster -> start(observer.view(cluster))));
         }
     }
 
@@ -381,10 +388,11 @@ final class ClusterController {
 
     /** For {@link Report#deadMasters}; empty while this node reaches the master. */
     Optional<MasterEvidence> evidence() {
-        return observer.cluster().flatMap(cluster -> Optional.ofNullable(
-                        probes.report(alias).get(cluster.master().address()))
-                .filter(master -> !master.isReachable())
-                .map(master -> observer.detector(cluster).ownEvidence()));
+        return observer.cluster()
+                .flatMap(cluster -> Optional.ofNullable(
+                                probes.report(alias).get(cluster.master().address()))
+                        .filter(master -> !master.isReachable())
+                        .map(master -> observer.detector(cluster).ownEvidence()));
     }
 
     /** The inputs of all that this class contributes to a status, for a {@link Memo}. */

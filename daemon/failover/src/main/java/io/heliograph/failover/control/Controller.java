@@ -446,9 +446,13 @@ public final class Controller {
                                 .orElse(true),
                         monitor.demotionAge(alias),
                         context.state().isPausedByRestore())
-                .status(last, context.now().wall(), condition -> ask(
-                                alias, controller -> controller.forecasts().checkOffer(condition))
-                        .orElse(condition));
+                .status(
+                        last,
+                        context.now().wall(),
+                        condition -> ask(
+                                        alias,
+                                        controller -> controller.forecasts().checkOffer(condition))
+                                .orElse(condition));
     }
 
     private void emitIfChanged(Entry entry, ClusterStatus status) {

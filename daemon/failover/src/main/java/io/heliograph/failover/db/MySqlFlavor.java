@@ -266,8 +266,7 @@ final class MySqlFlavor extends Flavor {
 
     @Override
     public Optional<String> heartbeatQuery() {
-        return Optional.of(
-                """
+        return Optional.of("""
                 select heartbeat_interval as heartbeat_period, count_received_heartbeats as heartbeats
                 from performance_schema.replication_connection_configuration
                 join performance_schema.replication_connection_status using (channel_name) where channel_name = ''""");

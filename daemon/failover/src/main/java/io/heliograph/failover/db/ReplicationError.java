@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *     connecting, or has attempts left. MySQL numbers the attempts, so this is 0 after the last one. MariaDB only names
  *     its limits, so that the time must tell
  */
-public record ReplicationError(int number, boolean wasAhead, @Nullable Long retrySeconds) {
+public record ReplicationError(
+        int number, boolean wasAhead, @Nullable Long retrySeconds) {
 
     static final int WRONG_LOGIN = 1045;
     static final int GTID_OUT_OF_ORDER = 1950;

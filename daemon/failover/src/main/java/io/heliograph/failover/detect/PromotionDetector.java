@@ -49,7 +49,10 @@ public final class PromotionDetector {
      * @param server the server that the condition is about; null for the master
      */
     public record Detection(
-            @Nullable HostPort masterOrNull, Condition condition, String detail, @Nullable HostPort server) {
+            @Nullable HostPort masterOrNull,
+            Condition condition,
+            String detail,
+            @Nullable HostPort server) {
 
         public Detection(@Nullable HostPort masterOrNull, Condition condition, String detail) {
             this(masterOrNull, condition, detail, null);
@@ -216,11 +219,10 @@ public final class PromotionDetector {
                     .filter(server -> switch (evidence) {
                         case REPORTED_BY_HOOK -> reported.contains(server) && rejection(server) == null;
                         case OLD_MASTER_REPOINTED -> isSourceOfOldMaster(server);
-                        case REPLICAS_REPOINTED -> view.reachedByMajority().contains(server)
-                                && hasRepointedReplicas(server);
-                        case PROMOTED_AFTER_DEATH -> view.reachedByMajority().contains(server)
-                                && servers.isDead
-                                && wasPromoted(server);
+                        case REPLICAS_REPOINTED ->
+                            view.reachedByMajority().contains(server) && hasRepointedReplicas(server);
+                        case PROMOTED_AFTER_DEATH ->
+                            view.reachedByMajority().contains(server) && servers.isDead && wasPromoted(server);
                     })
                     .toList();
             if (proven.size() == 1) {

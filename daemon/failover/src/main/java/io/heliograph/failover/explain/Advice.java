@@ -483,7 +483,8 @@ public final class Advice {
     }
 
     public static Remedy monitorReplica(String alias) {
-        return Remedy.of("Add it with heliograph cluster configure " + alias + " --server HOST:PORT. If it is a backup tool or a"
-                + " change-data-capture client, declare it with --binlog-client USER@HOST instead.");
+        return Remedy.of(
+                "Add it with heliograph cluster configure " + alias + " --server HOST:PORT. If it is a backup tool or a"
+                        + " change-data-capture client, declare it with --binlog-client USER@HOST instead.");
     }
 }

@@ -45,13 +45,16 @@ public final class ConditionText {
         return switch (condition) {
             case NONE -> ClusterStatus.PUBLISHED;
             case DEAD_MASTER -> "the master is unreachable, and no replica has been promoted";
-            case UNREACHABLE_MASTER -> "the master is unreachable for Heliograph, but no replica confirms that it is dead";
+            case UNREACHABLE_MASTER ->
+                "the master is unreachable for Heliograph, but no replica confirms that it is dead";
             case PROBE_FAILED -> "the master is reachable, but its probe fails";
             case STANDBY_CLUSTER -> "the master is read-only, and replicates from another cluster";
             case MASTER_READ_ONLY -> "the master is read-only, and no other server is writable";
             case SPLIT_BRAIN -> "a second server is writable, and does not replicate from the master";
-            case UNCONFIRMED_MASTER -> "the last published master is back, but stays withdrawn, because the restored group may have missed a failover";
-            case REPLICATION_STOPPED -> "no replica is replicating from the master, so there is no candidate for a failover";
+            case UNCONFIRMED_MASTER ->
+                "the last published master is back, but stays withdrawn, because the restored group may have missed a failover";
+            case REPLICATION_STOPPED ->
+                "no replica is replicating from the master, so there is no candidate for a failover";
             case NO_QUORUM -> "no majority of the nodes is monitoring the servers";
             default -> "the cluster " + condition.title();
         };

@@ -44,7 +44,10 @@ public record DryRunText(long now) {
      * @param severity null for an effect that is neither good nor bad
      * @param key identifies a critical effect whose text can contain a time; null if the text identifies it
      */
-    public record Effect(@Nullable Severity severity, String text, @Nullable String key) {
+    public record Effect(
+            @Nullable Severity severity,
+            String text,
+            @Nullable String key) {
         Effect(@Nullable Severity severity, String text) {
             this(severity, text, null);
         }
@@ -128,9 +131,10 @@ public record DryRunText(long now) {
                                 .filter(status -> status.worst().severity() == Severity.CRITICAL)
                                 .isPresent())
                 .toList();
-        critical.stream().limit(MAX_ASSESSED).forEach(each -> describeReactionOrReparent(
-                        forecastOf.apply(each.alias()), each, each.alias() + ": ")
-                .ifPresent(effects::add));
+        critical.stream()
+                .limit(MAX_ASSESSED)
+                .forEach(each -> describeReactionOrReparent(forecastOf.apply(each.alias()), each, each.alias() + ": ")
+                        .ifPresent(effects::add));
         if (critical.size() > MAX_ASSESSED) {
             effects.add(new Effect(
                     Severity.CRITICAL,
@@ -257,18 +261,18 @@ public record DryRunText(long now) {
 
     /** @param prefix names the cluster if there are several */
     private static Optional<Effect> describeReaction(Forecast forecast, String prefix) {
-        String text =
-                switch (forecast.reaction()) {
-                    case FAILOVER -> "The master is dead, so this would trigger an automatic failover at once";
-                    case FAILOVER_AFTER_DELAY -> "The master is unreachable, so an automatic failover can follow at any moment";
-                    case REPROMOTION -> "The master is read-only after a restart, and would be made writable again at once";
-                    case REPLACEMENT -> "The master has restarted and may have lost commits, so a failover would begin at once";
-                    case CONTINUE_FAILOVER -> "The running failover would no longer wait, and would replace the master";
-                    case NONE -> forecast.holds().isEmpty()
-                            ? ""
-                            : "The running failover would wait, without a writable master: "
-                                    + forecast.holds().get(0).message();
-                };
+        String text = switch (forecast.reaction()) {
+            case FAILOVER -> "The master is dead, so this would trigger an automatic failover at once";
+            case FAILOVER_AFTER_DELAY -> "The master is unreachable, so an automatic failover can follow at any moment";
+            case REPROMOTION -> "The master is read-only after a restart, and would be made writable again at once";
+            case REPLACEMENT -> "The master has restarted and may have lost commits, so a failover would begin at once";
+            case CONTINUE_FAILOVER -> "The running failover would no longer wait, and would replace the master";
+            case NONE ->
+                forecast.holds().isEmpty()
+                        ? ""
+                        : "The running failover would wait, without a writable master: "
+                                + forecast.holds().get(0).message();
+        };
         String key = forecast.holds().stream()
                 .findFirst()
                 .map(hold -> prefix + forecast.reaction() + "/" + hold.kind() + "/" + hold.server())
@@ -278,19 +282,20 @@ public record DryRunText(long now) {
 
     private static Optional<Effect> describeReactionOrReparent(
             Forecast forecast, RegisteredCluster cluster, String prefix) {
-        return describeReaction(forecast, prefix).or(() -> Optional.ofNullable(cluster.reparentOrNull())
-                .filter(running -> cluster.isChangingMaster())
-                .map(running -> new Effect(
-                        Severity.WARNING,
-                        prefix
-                                + (forecast.dryRun()
-                                                .after()
-                                                .clusters()
-                                                .get(cluster.alias())
-                                                .orElse(cluster)
-                                                .isReparenting()
-                                        ? "This would not abort the running " + TimelineText.operation(running)
-                                        : "This would stop the failover, which has changed nothing yet"))));
+        return describeReaction(forecast, prefix)
+                .or(() -> Optional.ofNullable(cluster.reparentOrNull())
+                        .filter(running -> cluster.isChangingMaster())
+                        .map(running -> new Effect(
+                                Severity.WARNING,
+                                prefix
+                                        + (forecast.dryRun()
+                                                        .after()
+                                                        .clusters()
+                                                        .get(cluster.alias())
+                                                        .orElse(cluster)
+                                                        .isReparenting()
+                                                ? "This would not abort the running " + TimelineText.operation(running)
+                                                : "This would stop the failover, which has changed nothing yet"))));
     }
 
     private static List<Effect> describeReadiness(RegisteredCluster cluster, @Nullable Readiness readiness) {

@@ -28,8 +28,8 @@ public final class OutcomeText {
             case FORCED -> "the failover was forced, and did not wait for a proof";
             case VANISHED_REPLICA -> "a vanished replica is only assumed to have sent no ACK";
             case MISLEADING_GTIDS -> "the new master can lack writes although it has their GTIDs";
-            case UNCHECKED_COMMITS -> old
-                    + " has further commits, and nothing shows whether applications saw them succeed";
+            case UNCHECKED_COMMITS ->
+                old + " has further commits, and nothing shows whether applications saw them succeed";
             case NOT_RECORDED -> "the failover ran before all nodes were upgraded; read its timeline";
         };
     }

@@ -151,9 +151,11 @@ public final class TimelineText {
     /** The name of a finding, and its reason. */
     public static String finding(LossFinding finding) {
         return switch (finding) {
-            case NOT_ACKNOWLEDGED -> "not acknowledged to any application, because the old master has completed no commit without an ACK";
+            case NOT_ACKNOWLEDGED ->
+                "not acknowledged to any application, because the old master has completed no commit without an ACK";
             case UNKNOWN -> "unknown, because nothing proves that no application saw such a commit succeed";
-            case POSSIBLY_ACKNOWLEDGED -> "possibly acknowledged, because the old master may have completed commits without an ACK from the semi-sync set";
+            case POSSIBLY_ACKNOWLEDGED ->
+                "possibly acknowledged, because the old master may have completed commits without an ACK from the semi-sync set";
         };
     }
 

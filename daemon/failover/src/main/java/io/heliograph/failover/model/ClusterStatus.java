@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  *     published
  */
 public record ClusterStatus(
-        List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness, String verdict) {
+        List<ActiveCondition> conditions,
+        @Nullable HostPort proposal,
+        @Nullable Readiness readiness,
+        String verdict) {
 
     /** The verdict on a healthy cluster. */
     public static final String PUBLISHED = "the master is published";

@@ -86,13 +86,12 @@ public record ProbeResult(
 
     /** The result of a probe that did not succeed. */
     public static ProbeResult failed(Outcome<?> outcome) {
-        State state =
-                switch (outcome.state()) {
-                    case UNREACHABLE -> State.UNREACHABLE;
-                    case REFUSED -> State.REFUSING;
-                    case NOT_SENT -> State.NOT_PROBED;
-                    case OK, ERROR -> State.FAILED;
-                };
+        State state = switch (outcome.state()) {
+            case UNREACHABLE -> State.UNREACHABLE;
+            case REFUSED -> State.REFUSING;
+            case NOT_SENT -> State.NOT_PROBED;
+            case OK, ERROR -> State.FAILED;
+        };
         String note = outcome.message();
         return without(state, StringUtils.left(note, MAX_NOTE));
     }

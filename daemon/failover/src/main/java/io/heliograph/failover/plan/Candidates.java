@@ -268,8 +268,8 @@ public final class Candidates {
     public boolean has(HostPort server, Drawback drawback) {
         return switch (drawback) {
             case MAINTENANCE -> cluster.isInMaintenance(server, millis);
-            case DUPLICATE_SERVER_ID -> prerequisites.of(server).stream()
-                    .anyMatch(each -> each.row() == Prerequisite.UNIQUE_IDENTITY);
+            case DUPLICATE_SERVER_ID ->
+                prerequisites.of(server).stream().anyMatch(each -> each.row() == Prerequisite.UNIQUE_IDENTITY);
         };
     }
 
@@ -360,8 +360,9 @@ public final class Candidates {
     private boolean isOverridden(Kind blocker, HostPort server) {
         return switch (blocker) {
             case NO_PROMOTE, MISSING_SCHEMAS, ERRANT_TRANSACTIONS, UNCHECKED, UNMET_PREREQUISITE -> isForcedTo(server);
-            case REPLICATION_SETTINGS -> isForcedTo(server)
-                    && view.get(server).server().replicationBlockers().isEmpty();
+            case REPLICATION_SETTINGS ->
+                isForcedTo(server)
+                        && view.get(server).server().replicationBlockers().isEmpty();
             case WRONG_SOURCE, DUPLICATE_SERVER_ID -> request.isForced();
             default -> request.ignores(blocker);
         };
@@ -447,10 +448,10 @@ public final class Candidates {
 
     private static Fault unusable(ProbeResult probe) {
         return switch (probe.state()) {
-            case UNREACHABLE, REFUSING -> new Fault(
-                    Kind.DEAD_REPLICA, ServerClauses.unresponsive(probe.note()), Condition.DEAD_REPLICA);
-            case FAILED -> new Fault(
-                    Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.PROBE_FAILED);
+            case UNREACHABLE, REFUSING ->
+                new Fault(Kind.DEAD_REPLICA, ServerClauses.unresponsive(probe.note()), Condition.DEAD_REPLICA);
+            case FAILED ->
+                new Fault(Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.PROBE_FAILED);
             case OTHER_IDENTITY -> new Fault(Kind.DATA_CHANGED, ServerClauses.IDENTITY_CHANGED, Condition.NONE);
             case OUT_OF_SERVICE -> new Fault(Kind.OUT_OF_SERVICE, probe.note(), Condition.NONE);
             case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, ServerClauses.NOT_PROBED_YET, Condition.NONE);

@@ -55,7 +55,7 @@ public final class Choice {
         best = passOverIfPossible(
                 best, server -> situation.isMasterStillWriting() && !at(server).receiving());
         best = passOverIfPossible(best, ranking::isTooNew);
-this.candidates = passOverIfPossible(best, situation.cluster()::isAvoided);
+        this.candidates = passOverIfPossible(best, situation.cluster()::isAvoided);
         this.donors = Stream.concat(
                         replicas.donors().stream(),
                         replicas.eligible().stream().filter(server -> !candidates.contains(server)))

@@ -298,9 +298,11 @@ public final class FailoverPlan {
                 && canCompareGtids()
                 && isProtected
                 && doubtsThatBreakProof(this::doubtAbout).isEmpty()
-                && view.reachable().stream().filter(this::maySendAcks).allMatch(member -> expectedStatus(candidate)
-                        .retrieved()
-                        .contains(at(member).server().retrieved()));
+                && view.reachable().stream()
+                        .filter(this::maySendAcks)
+                        .allMatch(member -> expectedStatus(candidate)
+                                .retrieved()
+                                .contains(at(member).server().retrieved()));
     }
 
     /** Whether the master went from answering the probes to having stopped, with no time to release commits. */

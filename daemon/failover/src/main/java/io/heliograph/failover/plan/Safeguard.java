@@ -45,7 +45,7 @@ enum Safeguard {
         return switch (this) {
             case NO_RIVAL, COMPLETE_CANDIDATE, KEEP_WRITES_OF_ALL_REPLICAS, AWAIT_UNREACHABLE_REPLICAS -> true;
             case SEMI_SYNC_PROOF -> isSemiSync && situation.cluster().policy().isLossless();
-                // the operator learns of everything beforehand; later, a hung master or a stray server must not block
+            // the operator learns of everything beforehand; later, a hung master or a stray server must not block
             case NO_NEWER_SERVER -> !isRunning;
             case KEEP_MASTER -> isRunning && !replacesLiveMaster;
             case NO_REMAINING_ACKS, LOSS_LIMIT -> false;

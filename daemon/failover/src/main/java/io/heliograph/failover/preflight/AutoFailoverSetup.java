@@ -331,8 +331,12 @@ public record AutoFailoverSetup(ReparentPlanner planner, LiveController controll
                         && SemiSyncSet.isAdmissible(after.roles().of(server), view.get(server)))
                 .toList();
         if (!moving.isEmpty()) {
-            waitWhile(alias, end, cluster -> moving.stream()
-                    .anyMatch(server -> cluster.roles().of(server).isInSemiSyncSet() != wanted.contains(server)));
+            waitWhile(
+                    alias,
+                    end,
+                    cluster -> moving.stream()
+                            .anyMatch(
+                                    server -> cluster.roles().of(server).isInSemiSyncSet() != wanted.contains(server)));
             awaitReadiness(alias, end);
         }
     }

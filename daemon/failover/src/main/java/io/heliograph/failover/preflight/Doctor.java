@@ -5,7 +5,6 @@ import io.heliograph.failover.model.Checklist;
 import io.heliograph.failover.model.Checklist.Need;
 import io.heliograph.failover.model.Checklist.State;
 import io.heliograph.failover.model.Hook;
-import io.heliograph.failover.plan.Request;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
@@ -61,7 +60,7 @@ public final class Doctor {
      * @param origin unless the cluster is registered, the caller must be an administrator, and have added the servers
      *     to the {@link NamedServers}
      * @param includesRebuild whether to check what a rebuild needs even if automatic rebuild is off
-     * @param allowedUsers see {@link ReparentPlanner#plan(RegisteredCluster, Request, Set)}
+     * @param allowedUsers see {@link ReparentPlanner#plan}
      */
     public Checklist check(
             RegisteredCluster cluster, Origin origin, boolean includesRebuild, Set<String> allowedUsers) {

@@ -167,10 +167,12 @@ final class DoctorAccounts {
                     .gaps
                     .add(login.user() + " lacks privileges on " + server + " that it does not need on the master");
         }
-        boolean existsEverywhere = exam.servers.stream().allMatch(each -> node.login(user, each)
-                .result()
-                .filter(other -> other.denial().isEmpty() && other.host().equals(host))
-                .isPresent());
+        boolean existsEverywhere = exam.servers.stream()
+                .allMatch(each -> node.login(user, each)
+                        .result()
+                        .filter(other ->
+                                other.denial().isEmpty() && other.host().equals(host))
+                        .isPresent());
         List<String> privileges = expected.all().stream()
                 .filter(each -> !existsEverywhere || login.lacking().contains(each))
                 .map(each -> each.toLowerCase(Locale.ROOT))
@@ -189,10 +191,11 @@ final class DoctorAccounts {
     }
 
     private boolean isNamedByAll(Logins node, User user, String host) {
-        return exam.servers.stream().allMatch(server -> node.login(user, server)
-                .result()
-                .filter(login -> login.host().equals(host))
-                .isPresent());
+        return exam.servers.stream()
+                .allMatch(server -> node.login(user, server)
+                        .result()
+                        .filter(login -> login.host().equals(host))
+                        .isPresent());
     }
 
     private boolean isAddressOf(String id, String host) {

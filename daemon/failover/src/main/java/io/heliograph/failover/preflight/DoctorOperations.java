@@ -49,7 +49,8 @@ final class DoctorOperations {
             }
             return;
         }
-        ReparentPlanner.Plan plan = planner.plan(exam.cluster, Request.switchover(null, Set.of(), ""), allowedUsers, List.of());
+        ReparentPlanner.Plan plan =
+                planner.plan(exam.cluster, Request.switchover(null, Set.of(), ""), allowedUsers, List.of());
         exam.conclude(Need.SWITCHOVER, plan.blockers(), "no blocker; would promote " + plan.candidate());
         List<Blocker> problems = new ArrayList<>();
         Optional<SetupCheck> setup = planner.setup().checkAutoFailover(exam.cluster, connections, problems);

@@ -1,8 +1,8 @@
 package io.heliograph.failover.preflight;
 
-import io.heliograph.command.failover.AddressRange;
 import static io.heliograph.failover.db.client.ServerRequest.outcomeOf;
 
+import io.heliograph.command.failover.AddressRange;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerNeeds.Account;
 import io.heliograph.failover.db.ServerStatus;
@@ -65,7 +65,14 @@ final class DoctorReplication {
                         server, account, server.equals(exam.master) && !isSkipped ? test : null, isInUse);
             }
         });
-        exam.cluster.monitoring().orElseThrow().placement().admitted().forEach(range -> checkRange(range, exam.account(node, User.REPLICATION, login.user(), range.accountHost(), false, REPLICATION)));
+        exam.cluster
+                .monitoring()
+                .orElseThrow()
+                .placement()
+                .admitted()
+                .forEach(range -> checkRange(
+                        range,
+                        exam.account(node, User.REPLICATION, login.user(), range.accountHost(), false, REPLICATION)));
         // a denial is listed unless a missing account explains it
         boolean isDenied = test.result()
                 .filter(result -> result.result() == ReplicationTest.Result.ACCESS_DENIED
@@ -124,7 +131,9 @@ final class DoctorReplication {
     /** A server that is admitted later must be able to replicate from any master, too. */
     private void checkRange(AddressRange range, Account account) {
         boolean isCovered = range.bounds().stream()
-                .allMatch(bound -> exam.queryMaster(connections, admin -> () -> admin.replicationAccounts().exists(account.user(), bound, bound.host()))
+                .allMatch(bound -> exam.queryMaster(
+                                connections,
+                                admin -> () -> admin.replicationAccounts().exists(account.user(), bound, bound.host()))
                         .orElse(true));
         if (!isCovered) {
             exam.add(null, Need.SWITCHOVER, State.MISSING, account.user() + " has no account that covers " + range);

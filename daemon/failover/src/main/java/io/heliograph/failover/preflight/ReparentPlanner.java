@@ -197,7 +197,9 @@ public final class ReparentPlanner {
             // if none can be promoted, the blockers of the first one say why
             Request named = among.isEmpty() || request.candidate() != null
                     ? request
-                    : request.withCandidate(preflight(cluster, request, servers).bestAmong(among).orElse(among.get(0)));
+                    : request.withCandidate(preflight(cluster, request, servers)
+                            .bestAmong(among)
+                            .orElse(among.get(0)));
             return check(cluster, named, allowedUsers, servers);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
@@ -236,7 +238,8 @@ public final class ReparentPlanner {
      *
      * @param blocker why a repair is impossible; null if it is possible, or not needed
      */
-    public record RepairPlan(ClusterView view, ErrantRepair repair, @Nullable String blocker, ErrantPreview preview) {}
+    public record RepairPlan(
+            ClusterView view, ErrantRepair repair, @Nullable String blocker, ErrantPreview preview) {}
 
     /** As {@link #read}, for {@code heliograph unsafe accept-data}. Only a dry run reads the binary logs. */
     public Optional<RepairPlan> checkRepair(RegisteredCluster cluster, HostPort server, boolean isDryRun) {
@@ -362,7 +365,8 @@ public final class ReparentPlanner {
             throws ServerError, IOException {
         HostPort from = cluster.master().address();
         HostPort named = request.candidate();
-        Preflight preflight = preflight(cluster, named == null ? request : request.withCandidate(resolve(cluster, named)), servers);
+        Preflight preflight =
+                preflight(cluster, named == null ? request : request.withCandidate(resolve(cluster, named)), servers);
         HostPort to = preflight.candidate();
         for (HostPort server : servers.statuses().keySet()) {
             MissingPrivileges missing =

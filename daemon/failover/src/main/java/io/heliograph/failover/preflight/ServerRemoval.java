@@ -5,7 +5,6 @@ import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.FailoverRestrictions;
 import io.heliograph.command.failover.Monitoring;
-import io.heliograph.command.failover.Placement;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.failover.db.ServerStatus;

@@ -98,10 +98,13 @@ public final class ServerSearch {
             }
             return CompletableFuture.completedFuture(ProbeResult.NOT_PROBED);
         }
-        return probes.computeIfAbsent(address, unused -> queryStatus
-                .apply(address)
-                .handle((status, failure) ->
-                        failure == null ? resultOf(status) : ProbeResult.failed(DatabaseProbe.outcomeOf(failure))));
+        return probes.computeIfAbsent(
+                address,
+                unused -> queryStatus
+                        .apply(address)
+                        .handle((status, failure) -> failure == null
+                                ? resultOf(status)
+                                : ProbeResult.failed(DatabaseProbe.outcomeOf(failure))));
     }
 
     private static ProbeResult resultOf(ServerStatus status) {

@@ -116,10 +116,13 @@ public final class RebuildCheck {
      * transactions are saved.
      */
     List<Blocker> blockersOfErasure() {
-        return checkCluster().or(this::checkRecipient).map(List::of).orElseGet(() -> Stream.of(
-                        checkDependents(), checkMethod(), checkErrant(), checkDonor(donor()), checkSchemas())
-                .flatMap(Optional::stream)
-                .toList());
+        return checkCluster()
+                .or(this::checkRecipient)
+                .map(List::of)
+                .orElseGet(() -> Stream.of(
+                                checkDependents(), checkMethod(), checkErrant(), checkDonor(donor()), checkSchemas())
+                        .flatMap(Optional::stream)
+                        .toList());
     }
 
     /** What the operator should know before confirming; one line each. */

@@ -414,12 +414,14 @@ public final class Rebuilding {
         return switch (result.kind()) {
             case COMPLETED -> completeCopy();
             case OUTDATED -> startOver(withNothingErased(state), result.message());
-            case REFUSED -> commit(withNothingErased(
-                    state.withRebuild(server, rebuild().withoutErasure()).withEndedRebuild(server, failed)));
-                // demoting a donor disconnects its clients, and a backup is one
-            case FAILED, UNKNOWN -> master.equals(erasure().master())
-                    ? commit(state.withEndedRebuild(server, failed))
-                    : startOver(state.withCloneToStop(server), failed.text());
+            case REFUSED ->
+                commit(withNothingErased(
+                        state.withRebuild(server, rebuild().withoutErasure()).withEndedRebuild(server, failed)));
+            // demoting a donor disconnects its clients, and a backup is one
+            case FAILED, UNKNOWN ->
+                master.equals(erasure().master())
+                        ? commit(state.withEndedRebuild(server, failed))
+                        : startOver(state.withCloneToStop(server), failed.text());
         };
     }
 
@@ -548,13 +550,15 @@ public final class Rebuilding {
     private List<Action> beginCatchUp() {
         Verdict verdict =
                 Divergence.of(cluster, view).verdictOfCopyFrom(rebuild().plan().donor());
-        RoleState replaced = state.with(server, its -> its.with(verdict)
-                .with(NoLossProof.UNPROVEN)
-                .with(Completeness.COMPLETE)
-                .with(Replacement.NONE)
-                .withMissingSchemas(MissingSchemas.NOT_COMPARED)
-                .withNeedsPurged(false)
-                .rejoining());
+        RoleState replaced = state.with(
+                server,
+                its -> its.with(verdict)
+                        .with(NoLossProof.UNPROVEN)
+                        .with(Completeness.COMPLETE)
+                        .with(Replacement.NONE)
+                        .withMissingSchemas(MissingSchemas.NOT_COMPARED)
+                        .withNeedsPurged(false)
+                        .rejoining());
         return advanceTo(replaced, rebuild().in(Phase.CATCHING_UP));
     }
 

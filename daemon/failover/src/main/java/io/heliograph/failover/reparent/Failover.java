@@ -306,9 +306,11 @@ final class Failover {
 
     /** With the receivers stopped, the plan is final unless a server fails or returns. */
     private List<Action> awaitPlan() {
-        return Action.firstOf(() -> awaitBlockers(any -> true), () -> plan.remainingAcks().stream()
-                .<Action>map(Action.Wait::new)
-                .toList());
+        return Action.firstOf(
+                () -> awaitBlockers(any -> true),
+                () -> plan.remainingAcks().stream()
+                        .<Action>map(Action.Wait::new)
+                        .toList());
     }
 
     /** If only a donor has the last transactions, a candidate replicates from it until it has caught up. */

@@ -191,7 +191,10 @@ public final class Preflight {
 
     /** The best of these servers that can be promoted. */
     public Optional<HostPort> bestAmong(List<HostPort> servers) {
-        return candidates.withFewestDrawbacks(candidates.eligible().stream().filter(servers::contains).toList()).stream()
+        return candidates
+                .withFewestDrawbacks(
+                        candidates.eligible().stream().filter(servers::contains).toList())
+                .stream()
                 .min(new Ranking(cluster, view).mostCompleteFirst());
     }
 

@@ -216,9 +216,10 @@ final class Promotion {
         Map<String, List<String>> byOutcome = new LinkedHashMap<>();
         round.servers().stream()
                 .filter(server -> !server.equals(master) && !round.view().isSecondAddress(server))
-                .forEach(server -> outcome(server).ifPresent(text -> byOutcome
-                        .computeIfAbsent(text, unused -> new ArrayList<>())
-                        .add(server.toString())));
+                .forEach(server -> outcome(server)
+                        .ifPresent(text -> byOutcome
+                                .computeIfAbsent(text, unused -> new ArrayList<>())
+                                .add(server.toString())));
         List<String> parts = new ArrayList<>();
         byOutcome.forEach((text, servers) -> parts.add(text + ": " + String.join(", ", servers)));
         if (parts.isEmpty()) {

@@ -147,10 +147,12 @@ final class Publication {
         }
         for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
                 .toList()) {
-            next = next.with(address, its -> its.with(isReadOnly ? Replacement.FENCED : Replacement.UNFENCED)
-                    .rejoining()
-                    .withRunId(runIdOfOldMaster())
-                    .with(isLossless ? beginProof() : NoLossProof.UNPROVEN));
+            next = next.with(
+                    address,
+                    its -> its.with(isReadOnly ? Replacement.FENCED : Replacement.UNFENCED)
+                            .rejoining()
+                            .withRunId(runIdOfOldMaster())
+                            .with(isLossless ? beginProof() : NoLossProof.UNPROVEN));
             // an earlier failure must not count against the automatic rebuild
             next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
         }

@@ -26,7 +26,10 @@ public final class PurgedGtids {
     private static final Duration TTL = Duration.ofSeconds(10);
 
     /** @param known the result of the last successful read of this process; null for none */
-    private record Result(String runId, Sample<Outcome<GtidSet>> read, @Nullable GtidSet known) {}
+    private record Result(
+            String runId,
+            Sample<Outcome<GtidSet>> read,
+            @Nullable GtidSet known) {}
 
     private final Map<HostPort, Result> results = new HashMap<>();
     private final Set<HostPort> reading = new HashSet<>();

@@ -141,10 +141,12 @@ final class ReplacedMasters {
             } else if (current.of(address).isUnfenced()
                     && round.at(server).server().runId().equals(runId)) {
                 next = next.with(address, ReplacedMasters::withoutReplacement)
-                        .with(server, its -> its.with(Replacement.UNFENCED)
-                                .with(current.of(address).verdict())
-                                .rejoining()
-                                .withRunId(runId));
+                        .with(
+                                server,
+                                its -> its.with(Replacement.UNFENCED)
+                                        .with(current.of(address).verdict())
+                                        .rejoining()
+                                        .withRunId(runId));
             }
         }
         return next;

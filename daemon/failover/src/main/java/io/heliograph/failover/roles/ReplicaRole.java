@@ -82,8 +82,11 @@ public final class ReplicaRole {
         if (before.equals(replica.server().runId()) || !cluster.policy().isLossless()) {
             return next;
         }
-        return next.with(server, its -> its.withVerified(false)
-                .withStartsWithAcks(!before.isEmpty() && replica.server().isSemiSyncReplica()));
+        return next.with(
+                server,
+                its -> its.withVerified(false)
+                        .withStartsWithAcks(
+                                !before.isEmpty() && replica.server().isSemiSyncReplica()));
     }
 
     /**
@@ -189,13 +192,12 @@ public final class ReplicaRole {
                         && (cluster.policy().isLossless() || current.of(server).mustRejoin())
                 ? acks(current, server)
                 : Acks.UNCHANGED;
-        boolean changesAcks =
-                switch (wanted) {
-                    case ON -> !status.isAcknowledging()
-                            && (isStarted || current.of(server).startsReceiver());
-                    case OFF -> status.maySendAcks();
-                    case UNCHANGED -> false;
-                };
+        boolean changesAcks = switch (wanted) {
+            case ON ->
+                !status.isAcknowledging() && (isStarted || current.of(server).startsReceiver());
+            case OFF -> status.maySendAcks();
+            case UNCHANGED -> false;
+        };
         boolean setsTimeouts = round.ownsSettings(server)
                 && (replica.receiving() || view.isReachable(replica.source()))
                 && status.canSetTimeouts()

@@ -271,8 +271,9 @@ public final class SemiSyncSet {
         RoleState next = claim.protects() ? state.with(Protection.PROTECTED) : state;
         for (HostPort server : state.semiSyncSet()) {
             // verify the whole set: those that received the marker have every earlier write
-            next = next.with(server, its -> its.withVerified(true)
-                    .inSemiSyncSet(!claim.leaving().contains(server)));
+            next = next.with(
+                    server,
+                    its -> its.withVerified(true).inSemiSyncSet(!claim.leaving().contains(server)));
         }
         return next;
     }

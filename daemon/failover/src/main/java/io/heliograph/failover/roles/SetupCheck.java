@@ -91,14 +91,11 @@ public final class SetupCheck {
         boolean lacksAcks = problems.stream().anyMatch(each -> each.kind() == Blocker.Kind.ASYNCHRONOUS);
         for (Violation violation : prerequisites.relevant()) {
             HostPort server = violation.server();
-            boolean isRefused =
-                    switch (violation.row().setup()) {
-                        case REFUSED -> violation.rulesOut(Use.CANDIDATE)
-                                || server.equals(master)
-                                || isCandidate(server);
-                        case NEEDS_ONE_CANDIDATE -> !hasCandidate || lacksAcks;
-                        case WARNS -> false;
-                    };
+            boolean isRefused = switch (violation.row().setup()) {
+                case REFUSED -> violation.rulesOut(Use.CANDIDATE) || server.equals(master) || isCandidate(server);
+                case NEEDS_ONE_CANDIDATE -> !hasCandidate || lacksAcks;
+                case WARNS -> false;
+            };
             boolean isNew = !isAccepted(cluster, next, server)
                     || (cluster.policy().neverPromotes(server) && isCandidate(server));
             if (isRefused && isNew) {

@@ -61,9 +61,12 @@ public final class AdminConnections implements AutoCloseable {
         MySqlAdmin admin = clusters.computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
                 .computeIfAbsent(server, unused -> new MySqlAdmin(server, open, () -> replication.apply(alias)));
         Outcome<ServerStatus> status = outcomeOf(admin::status);
-        status.result().map(SourceTls::of).filter(SourceTls::isKnown).ifPresent(tls -> replicaTls
-                .computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
-                .put(server, tls));
+        status.result()
+                .map(SourceTls::of)
+                .filter(SourceTls::isKnown)
+                .ifPresent(tls -> replicaTls
+                        .computeIfAbsent(alias, unused -> new ConcurrentHashMap<>())
+                        .put(server, tls));
         if (admin != connections(alias).get(server)) {
             admin.close(); // released meanwhile
         }

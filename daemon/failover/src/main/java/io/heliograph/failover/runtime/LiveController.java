@@ -1,6 +1,5 @@
 package io.heliograph.failover.runtime;
 
-import java.util.stream.Stream;
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.command.failover.Monitoring;
@@ -43,6 +42,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -212,7 +212,8 @@ public final class LiveController implements AutoCloseable {
         return unmonitored == null && (readiness == null || lastUndeliverable.isEmpty())
                 ? status
                 : new ClusterStatus(
-                        Stream.concat(status.conditions().stream(), Stream.ofNullable(unmonitored)).toList(),
+                        Stream.concat(status.conditions().stream(), Stream.ofNullable(unmonitored))
+                                .toList(),
                         status.proposal(),
                         readiness == null ? null : withDeliveryWarnings(readiness),
                         status.verdict());

@@ -211,51 +211,51 @@ final class LiveEnvironment implements AutoCloseable {
     }
 
     private void start(long id, Call<?> call) {
-        if (call instanceof Call.Probe probe) {
-            complete(id, () -> probe(probe), DatabaseProbe::outcomeOf);
-        } else if (call instanceof Call.AskPeers ask) {
-            complete(id, () -> reportsOfVoters(ask), failure -> List.of());
-        } else if (call instanceof Call.FencePeers fence) {
-            complete(id, () -> fence(new Query.Fence(fence.alias(), fence.reparentId())), Throwable::toString);
-        } else if (call instanceof Call.Barrier) {
-            complete(id, this::barrier, failure -> false);
-        } else if (call instanceof Call.Commit commit) {
-            complete(id, () -> commit(commit.command()), failure -> {
-                LOG.warn("Cannot commit {}; retrying: {}", commit.command().type(), failure.toString());
-                return false;
-            });
-        } else if (call instanceof Call.RunHook run) {
-            complete(id, () -> hooks.run(run), Throwable::toString);
-        } else if (call instanceof Call.SaveErrant save) {
-            complete(id, () -> rebuilds.save(save.job()), failure -> SaveResult.failed(failure.toString()));
-        } else if (call instanceof Call.Copy copy) {
-            complete(
-                    id,
-                    () -> rebuilds.copy(copy.job()),
-                    failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
-        } else if (call instanceof Call.ReadHookProgress read) {
-            complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
-        } else if (call instanceof Call.ReadLocked read) {
-            Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
-            // a read that has waited in the queue must not take a lock that the controller has released since
-            onServer(
-                    id,
-                    read.server(),
-                    () -> session.equals(sessions.get(read.alias()))
-                            ? admins.readLocked(read.alias(), read.server())
-                            : Outcome.failed(Outcome.State.NOT_SENT, "the connection was released"));
-        } else if (call instanceof Call.Execute<?> execute) {
-            BooleanSupplier guard = () -> execute.guard().holds(state.get(), execute.alias(), leaderTerm());
-            onServer(
-                    id,
-                    execute.server(),
-                    () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
-        } else {
-            Call.Inspect<?> inspect = (Call.Inspect<?>) call;
-            onServer(
-                    id,
-                    inspect.server(),
-                    () -> admins.inspect(inspect.alias(), inspect.server(), inspect.inspection()));
+        switch (call) {
+            case Call.Probe probe -> complete(id, () -> probe(probe), DatabaseProbe::outcomeOf);
+            case Call.AskPeers ask -> complete(id, () -> reportsOfVoters(ask), failure -> List.of());
+            case Call.FencePeers fence ->
+                complete(id, () -> fence(new Query.Fence(fence.alias(), fence.reparentId())), Throwable::toString);
+            case Call.Barrier _ -> complete(id, this::barrier, failure -> false);
+            case Call.Commit commit ->
+                complete(id, () -> commit(commit.command()), failure -> {
+                    LOG.warn("Cannot commit {}; retrying: {}", commit.command().type(), failure.toString());
+                    return false;
+                });
+            case Call.RunHook run -> complete(id, () -> hooks.run(run), Throwable::toString);
+            case Call.SaveErrant save ->
+                complete(id, () -> rebuilds.save(save.job()), failure -> SaveResult.failed(failure.toString()));
+            case Call.Copy copy ->
+                complete(
+                        id,
+                        () -> rebuilds.copy(copy.job()),
+                        failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
+            case Call.ReadHookProgress read ->
+                complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
+            case Call.ReadLocked read -> {
+                Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
+                // a read that has waited in the queue must not take a lock that the controller has released since
+                onServer(
+                        id,
+                        read.server(),
+                        () -> session.equals(sessions.get(read.alias()))
+                                ? admins.readLocked(read.alias(), read.server())
+                                : Outcome.failed(Outcome.State.NOT_SENT, "the connection was released"));
+            }
+            case Call.Execute<?> execute -> {
+                BooleanSupplier guard = () -> execute.guard().holds(state.get(), execute.alias(), leaderTerm());
+                onServer(
+                        id,
+                        execute.server(),
+                        () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
+            }
+            default -> {
+                Call.Inspect<?> inspect = (Call.Inspect<?>) call;
+                onServer(
+                        id,
+                        inspect.server(),
+                        () -> admins.inspect(inspect.alias(), inspect.server(), inspect.inspection()));
+            }
         }
     }
 
@@ -340,11 +340,13 @@ final class LiveEnvironment implements AutoCloseable {
     }
 
     private CompletableFuture<String> fence(Query.Fence fence) {
-        return fenceQuery.broadcastToResponsive(fence, FENCE_TIMEOUT).thenApply(answers -> answers.values().stream()
-                .flatMap(Optional::stream)
-                .filter(pending -> !pending.isEmpty())
-                .findFirst()
-                .orElse(""));
+        return fenceQuery
+                .broadcastToResponsive(fence, FENCE_TIMEOUT)
+                .thenApply(answers -> answers.values().stream()
+                        .flatMap(Optional::stream)
+                        .filter(pending -> !pending.isEmpty())
+                        .findFirst()
+                        .orElse(""));
     }
 
     /**

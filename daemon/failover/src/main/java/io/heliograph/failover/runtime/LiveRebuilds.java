@@ -116,8 +116,10 @@ final class LiveRebuilds implements AutoCloseable {
         }
         try (clone) {
             cancelled.thenRun(clone::close);
-            return clone.run(erasure.runId(), GtidSet.parse(erasure.gtids()), () -> mayErase.apply(job)
-                    .join());
+            return clone.run(
+                    erasure.runId(),
+                    GtidSet.parse(erasure.gtids()),
+                    () -> mayErase.apply(job).join());
         }
     }
 

@@ -1,11 +1,11 @@
 package io.heliograph.failover.runtime;
 
-import java.util.List;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,9 +13,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * The allowlist of database servers: this node logs in only to servers that an administrator has named, one by one or by an admitted range. A malicious
- * server could relay a login to a real one and gain its privileges there. Addresses from other callers, database
- * servers and hooks are only compared with the list.
+ * The allowlist of database servers: this node logs in only to servers that an administrator has named, one by one or
+ * by an admitted range. A malicious server could relay a login to a real one and gain its privileges there. Addresses
+ * from other callers, database servers and hooks are only compared with the list.
  *
  * <p>Threads: any.
  */
@@ -49,7 +49,9 @@ public final class NamedServers {
         this.state = state;
     }
 
-    /** Allows these servers temporarily. Call it only if an administrator has named them, or they have been admitted. */
+    /**
+     * Allows these servers temporarily. Call it only if an administrator has named them, or they have been admitted.
+     */
     public Request name(String alias, Monitoring.Kind kind, Collection<HostPort> servers) {
         return open(new Request(alias, kind, servers, true));
     }
@@ -66,7 +68,12 @@ public final class NamedServers {
 
     /** Whether a server lies in an admitted range of the cluster. Only its certificate then proves what it is. */
     public boolean isInRange(String alias, HostPort server) {
-        return state.get().clusters().get(alias).flatMap(RegisteredCluster::monitoring).flatMap(each -> each.placement().rangeOf(server)).isPresent();
+        return state.get()
+                .clusters()
+                .get(alias)
+                .flatMap(RegisteredCluster::monitoring)
+                .flatMap(each -> each.placement().rangeOf(server))
+                .isPresent();
     }
 
     /** The alias of the cluster that the server is allowed for; empty if this node must not log in to it. */
@@ -77,7 +84,8 @@ public final class NamedServers {
     /** @param isAdmin whether the login is that of the admin user */
     public Optional<String> clusterOf(Monitoring.Kind kind, HostPort server, boolean isAdmin) {
         Stream<String> requested = requests.stream()
-                .filter(request -> request.kind == kind && request.servers.contains(server) && (request.allowsAdmin || !isAdmin))
+                .filter(request ->
+                        request.kind == kind && request.servers.contains(server) && (request.allowsAdmin || !isAdmin))
                 .map(request -> request.alias);
         Stream<String> monitored = state.get()
                 .clusters()

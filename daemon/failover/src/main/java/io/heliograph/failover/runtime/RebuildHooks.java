@@ -142,8 +142,9 @@ final class RebuildHooks implements AutoCloseable {
     }
 
     private static Stream<String> values(String output, String key) {
-        return output.lines().filter(line -> line.startsWith(key)).map(line -> line.substring(key.length())
-                .strip());
+        return output.lines()
+                .filter(line -> line.startsWith(key))
+                .map(line -> line.substring(key.length()).strip());
     }
 
     private static boolean isGtidSet(String item) {

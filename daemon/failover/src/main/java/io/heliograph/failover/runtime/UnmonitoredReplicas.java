@@ -1,6 +1,5 @@
 package io.heliograph.failover.runtime;
 
-import java.util.function.Predicate;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
@@ -18,13 +17,14 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Finds the {@link BinlogClients} of a cluster's servers that are neither monitored nor declared. It logs in to none of them.
+ * Finds the {@link BinlogClients} of a cluster's servers that are neither monitored nor declared. It logs in to none of
+ * them.
  *
  * <p>Threads: any; {@link #refresh} on one at a time.
  */
@@ -42,7 +42,8 @@ public final class UnmonitoredReplicas {
     private final Function<String, Map<HostPort, ProbeResult>> reports;
     private volatile Map<String, ActiveCondition> conditions = Map.of();
 
-    UnmonitoredReplicas(Map<Monitoring.Kind, DatabaseProbe> probes, Function<String, Map<HostPort, ProbeResult>> reports) {
+    UnmonitoredReplicas(
+            Map<Monitoring.Kind, DatabaseProbe> probes, Function<String, Map<HostPort, ProbeResult>> reports) {
         this.probes = probes;
         this.reports = reports;
     }
@@ -59,16 +60,24 @@ public final class UnmonitoredReplicas {
         for (RegisteredCluster cluster : clusters) {
             String alias = cluster.alias();
             // the probes cost a query to the controller, and only a fault or a strange address makes them matter
-            List<Reader> readers = isHealthy.test(alias) && find(cluster, Map.of()).isEmpty() ? List.of() : find(cluster, reports.apply(alias));
+            List<Reader> readers =
+                    isHealthy.test(alias) && find(cluster, Map.of()).isEmpty()
+                            ? List.of()
+                            : find(cluster, reports.apply(alias));
             if (!readers.isEmpty()) {
                 found.put(alias, readers);
             }
-            List<String> facts = facts(readers.stream().filter(reader -> reader.client().seconds() >= BinlogClients.SETTLED_SECONDS));
+            List<String> facts = facts(
+                    readers.stream().filter(reader -> reader.client().seconds() >= BinlogClients.SETTLED_SECONDS));
             if (!facts.isEmpty()) {
-                Instant since = Optional.ofNullable(conditions.get(alias)).map(ActiveCondition::since).orElseGet(Instant::now);
-                next.put(alias, ActiveCondition.of(Condition.UNMONITORED_REPLICA, facts.get(0), Advice.monitorReplica(alias))
-                        .withFacts(facts.subList(1, facts.size()))
-                        .withSince(since));
+                Instant since = Optional.ofNullable(conditions.get(alias))
+                        .map(ActiveCondition::since)
+                        .orElseGet(Instant::now);
+                next.put(
+                        alias,
+                        ActiveCondition.of(Condition.UNMONITORED_REPLICA, facts.get(0), Advice.monitorReplica(alias))
+                                .withFacts(facts.subList(1, facts.size()))
+                                .withSince(since));
             }
         }
         conditions = next;
@@ -77,11 +86,14 @@ public final class UnmonitoredReplicas {
 
     /** One line for each reader that a change of the cluster's servers would leave behind. */
     public List<String> warnings(RegisteredCluster cluster) {
-        return cluster.monitoring().isEmpty() ? List.of() : facts(find(cluster, reports.apply(cluster.alias())).stream());
+        return cluster.monitoring().isEmpty()
+                ? List.of()
+                : facts(find(cluster, reports.apply(cluster.alias())).stream());
     }
 
     private static List<String> facts(Stream<Reader> readers) {
-        return readers.map(reader -> ConditionText.unmonitoredReplica(reader.client().toString(), reader.source()))
+        return readers.map(reader ->
+                        ConditionText.unmonitoredReplica(reader.client().toString(), reader.source()))
                 .distinct()
                 .sorted()
                 .limit(MAX_SHOWN)
@@ -90,14 +102,17 @@ public final class UnmonitoredReplicas {
 
     private List<Reader> find(RegisteredCluster cluster, Map<HostPort, ProbeResult> report) {
         return cluster.servers().stream()
-                .filter(source -> !report.getOrDefault(source, ProbeResult.NOT_PROBED).isDown())
-                .flatMap(source -> unexplained(cluster, source, report).stream().map(client -> new Reader(source, client)))
+                .filter(source ->
+                        !report.getOrDefault(source, ProbeResult.NOT_PROBED).isDown())
+                .flatMap(source ->
+                        unexplained(cluster, source, report).stream().map(client -> new Reader(source, client)))
                 .filter(reader -> reader.client().seconds() >= MIN_SECONDS)
                 .toList();
     }
 
     /**
-     * Each monitored server explains one client with its host. A replica behind NAT explains any one, so all the others count as long as there are too many.
+     * Each monitored server explains one client with its host. A replica behind NAT explains any one, so all the others
+     * count as long as there are too many.
      */
     private List<Client> unexplained(RegisteredCluster cluster, HostPort source, Map<HostPort, ProbeResult> report) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
@@ -106,14 +121,17 @@ public final class UnmonitoredReplicas {
             return List.of();
         }
         List<Client> clients = new ArrayList<>(probe.binlogClients().of(source));
-        clients.removeIf(client -> monitoring.placement().binlogClients().stream().anyMatch(declared -> matches(declared, client)));
+        clients.removeIf(client ->
+                monitoring.placement().binlogClients().stream().anyMatch(declared -> matches(declared, client)));
         // on one machine, the oldest connections are most likely those of the monitored servers
         clients.sort((one, other) -> Integer.compare(other.seconds(), one.seconds()));
         int translated = 0;
         for (HostPort server : clients.isEmpty() ? List.<HostPort>of() : cluster.servers()) {
             ProbeResult result = report.getOrDefault(server, ProbeResult.NOT_PROBED);
             if (!server.equals(source) && result.state() != ProbeResult.State.REFUSING) {
-                Optional<Client> own = clients.stream().filter(client -> probe.isSameHost(server, client.host())).findFirst();
+                Optional<Client> own = clients.stream()
+                        .filter(client -> probe.isSameHost(server, client.host()))
+                        .findFirst();
                 own.ifPresent(clients::remove);
                 translated += own.isEmpty() && source.equals(result.source()) ? 1 : 0;
             }
@@ -122,6 +140,7 @@ public final class UnmonitoredReplicas {
     }
 
     private static boolean matches(String declared, Client client) {
-        return List.of(client.toString(), client.user() + "@%", "%@" + client.host()).contains(declared);
+        return List.of(client.toString(), client.user() + "@%", "%@" + client.host())
+                .contains(declared);
     }
 }

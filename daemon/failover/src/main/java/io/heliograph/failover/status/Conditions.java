@@ -217,12 +217,13 @@ public record Conditions(
         boolean isInTransition = diagnosis.inTransition().contains(server);
         return switch (condition.kind()) {
             case MASTER_READ_ONLY -> isInTransition && unsettledReparent().isPresent();
-            case REPLICATION_STOPPED -> condition.server() == null
-                    ? diagnosis.inTransition().stream().anyMatch(each -> !each.equals(master()))
-                    : isInTransition;
+            case REPLICATION_STOPPED ->
+                condition.server() == null
+                        ? diagnosis.inTransition().stream().anyMatch(each -> !each.equals(master()))
+                        : isInTransition;
             case REPLICA_LAGGING -> isInTransition;
-            case ERRANT_TRANSACTIONS -> isInTransition
-                    && !cluster.roles().of(server).isDiverged();
+            case ERRANT_TRANSACTIONS ->
+                isInTransition && !cluster.roles().of(server).isDiverged();
 
             default -> false;
         };
@@ -379,10 +380,11 @@ public record Conditions(
     private List<Blocker> blockersOfMaster() {
         return switch (diagnosis.detection().condition()) {
             case DEAD_MASTER -> isDiagnosisCurrent() ? blockersOfFailover() : List.of();
-                // name the pause: making the master writable by hand would leave semi-sync off
-            case MASTER_READ_ONLY -> blockers().stream()
-                    .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
-                    .toList();
+            // name the pause: making the master writable by hand would leave semi-sync off
+            case MASTER_READ_ONLY ->
+                blockers().stream()
+                        .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
+                        .toList();
             default -> List.of();
         };
     }

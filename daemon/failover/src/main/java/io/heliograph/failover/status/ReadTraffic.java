@@ -127,13 +127,12 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
             if (own.state() != State.CURRENT) {
                 boolean isItself = link.equals(server);
                 // for example, an old master that another tool has demoted; its replicas fall behind the new master
-                boolean hasBrokenSource =
-                        switch (own.state()) {
-                            case FAULTY -> !isItself;
-                            case DISCONNECTED -> !isItself && probe.source() == null;
-                            case LAGGING -> !view.rootOf(server, master()).equals(master());
-                            default -> false;
-                        };
+                boolean hasBrokenSource = switch (own.state()) {
+                    case FAULTY -> !isItself;
+                    case DISCONNECTED -> !isItself && probe.source() == null;
+                    case LAGGING -> !view.rootOf(server, master()).equals(master());
+                    default -> false;
+                };
                 return new Finding(
                         hasBrokenSource ? stateWithoutReplication(view.get(server)) : own.state(),
                         ConditionText.unfitForReads(isItself, link, own.problem()),

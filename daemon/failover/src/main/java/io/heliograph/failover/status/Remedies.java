@@ -87,25 +87,27 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             return found.withFact(ConditionText.NO_TRANSACTIONS).withRemedy(Advice.rebuild(alias(), server));
         }
         return switch (found.kind()) {
-            case DEAD_MASTER -> found.withFact(maintenanceOfMaster())
-                    .withRemedy(Advice.start(master()).or(promoteReplica()));
+            case DEAD_MASTER ->
+                found.withFact(maintenanceOfMaster())
+                        .withRemedy(Advice.start(master()).or(promoteReplica()));
             case UNREACHABLE_MASTER -> ofUnreachableMaster(found);
             case MASTER_READ_ONLY -> ofReadOnlyMaster(found);
-            case WRITES_BLOCKED -> found.withRemedy(
-                    awaitsAck()
-                            ? restoreAcks()
-                            : Advice.unblockWrites(master(), at(master()).server())
-                                    .or(promoteReplica()));
+            case WRITES_BLOCKED ->
+                found.withRemedy(
+                        awaitsAck()
+                                ? restoreAcks()
+                                : Advice.unblockWrites(master(), at(master()).server())
+                                        .or(promoteReplica()));
             case UNCONFIRMED_MASTER -> ofUnconfirmedMaster(found, server);
             case DATA_CHANGED -> ofChangedServer(found, server);
             case SPLIT_BRAIN, WRITABLE_REPLICA -> ofWritable(found, server);
             case DEAD_REPLICA -> found.withRemedy(Advice.bringBack(server, master(), view));
-            case REPLICATION_STOPPED, ERRANT_TRANSACTIONS -> server.equals(master())
-                    ? found.withImpact(Impact.NO_FAILOVER)
-                    : ofBrokenReplica(found, server);
+            case REPLICATION_STOPPED, ERRANT_TRANSACTIONS ->
+                server.equals(master()) ? found.withImpact(Impact.NO_FAILOVER) : ofBrokenReplica(found, server);
             case REPLICA_LAGGING -> found.withRemedy(ifMySql(Advice.findSlowApplier(server), server));
-            case PROBE_FAILED -> found.withImpact(server.equals(master()) ? Impact.UNKNOWN : Impact.NONE_YET)
-                    .withRemedy(ifMySql(Advice.doctor(alias()), server));
+            case PROBE_FAILED ->
+                found.withImpact(server.equals(master()) ? Impact.UNKNOWN : Impact.NONE_YET)
+                        .withRemedy(ifMySql(Advice.doctor(alias()), server));
             case STANDBY_CLUSTER -> found;
             default -> found.withRemedy(Advice.doctor(alias()));
         };

@@ -121,12 +121,15 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
         List<String> facts = violations.stream()
                 .map(each -> server + " " + each.row().withReason(each.finding()))
                 .toList();
-        return facts.stream().findFirst().map(first -> new ActiveCondition(
-                        Condition.UNMET_PREREQUISITE,
-                        server,
-                        first,
-                        Advice.correct(violations.stream().map(Violation::row).toList()))
-                .withFacts(facts.subList(1, facts.size())));
+        return facts.stream()
+                .findFirst()
+                .map(first -> new ActiveCondition(
+                                Condition.UNMET_PREREQUISITE,
+                                server,
+                                first,
+                                Advice.correct(
+                                        violations.stream().map(Violation::row).toList()))
+                        .withFacts(facts.subList(1, facts.size())));
     }
 
     /** What the operator must do first if the copy would have MEMORY tables, and so become errant again. */
@@ -191,12 +194,13 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
     /** A filter of system schemas counts as any other filter, unless all servers that show their filters have it. */
     private Violation compared(Violation found) {
         return switch (found.row()) {
-            case NO_SYSTEM_REPLICATION_FILTER -> unlessEqual(
-                    found, servers().filter(this::showsReplicationFilters), Prerequisite.NO_REPLICATION_FILTER);
-            case NO_SYSTEM_BINLOG_FILTER -> unlessEqual(
-                    found,
-                    servers().filter(server -> Filters.isBinaryLogKnown(status(server))),
-                    Prerequisite.NO_BINLOG_FILTER);
+            case NO_SYSTEM_REPLICATION_FILTER ->
+                unlessEqual(found, servers().filter(this::showsReplicationFilters), Prerequisite.NO_REPLICATION_FILTER);
+            case NO_SYSTEM_BINLOG_FILTER ->
+                unlessEqual(
+                        found,
+                        servers().filter(server -> Filters.isBinaryLogKnown(status(server))),
+                        Prerequisite.NO_BINLOG_FILTER);
             default -> found;
         };
     }

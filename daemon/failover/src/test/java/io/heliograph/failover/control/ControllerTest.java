@@ -221,12 +221,13 @@ class ControllerTest {
         node.restart();
         node.setLeader(true);
         node.runFor(Duration.ofSeconds(60));
-        assertThat(IntStream.range(0, 1_000)).allSatisfy(i -> assertThat(node.state()
-                        .desired()
-                        .replicaList("c" + i)
-                        .orElseThrow()
-                        .replicas())
-                .hasSize(SERVERS.size() - 1));
+        assertThat(IntStream.range(0, 1_000))
+                .allSatisfy(i -> assertThat(node.state()
+                                .desired()
+                                .replicaList("c" + i)
+                                .orElseThrow()
+                                .replicas())
+                        .hasSize(SERVERS.size() - 1));
         long lastIndex = node.state().lastIndex();
 
         node.restart();

@@ -335,10 +335,11 @@ class MassFailoverTest {
         runFor(Duration.ofSeconds(2));
 
         assertThat(begun()).isLessThan(CLUSTERS);
-        assertThat(first).allSatisfy(alias -> assertThat(
-                        node.cluster(alias).reparentOrNull().timeline())
-                .extracting(Step::type)
-                .contains(Step.Type.WRITES_RESUMED));
+        assertThat(first)
+                .allSatisfy(
+                        alias -> assertThat(node.cluster(alias).reparentOrNull().timeline())
+                                .extracting(Step::type)
+                                .contains(Step.Type.WRITES_RESUMED));
     }
 
     @Test

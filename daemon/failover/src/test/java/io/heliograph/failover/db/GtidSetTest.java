@@ -61,10 +61,12 @@ class GtidSetTest {
         String odd =
                 IntStream.range(0, 100_000).mapToObj(i -> ":" + (2 * i + 1)).collect(Collectors.joining());
         String even = IntStream.range(1, 100_000).mapToObj(i -> ":" + 2 * i).collect(Collectors.joining());
-        assertTimeoutPreemptively(Duration.ofSeconds(5), () -> assertThat(GtidSet.parse("a" + odd)
-                        .subtract(GtidSet.parse("a" + even))
-                        .size())
-                .isEqualTo(100_000));
+        assertTimeoutPreemptively(
+                Duration.ofSeconds(5),
+                () -> assertThat(GtidSet.parse("a" + odd)
+                                .subtract(GtidSet.parse("a" + even))
+                                .size())
+                        .isEqualTo(100_000));
     }
 
     @Test

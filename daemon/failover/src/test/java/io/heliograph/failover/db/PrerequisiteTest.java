@@ -52,10 +52,7 @@ class PrerequisiteTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             Replicate_Ignore_DB         | mysql,sys                      | NO_SYSTEM_REPLICATION_FILTER
             Replicate_Wild_Ignore_Table | performance\\_schema.%,mysql.% | NO_SYSTEM_REPLICATION_FILTER
             Replicate_Wild_Ignore_Table | mysql%.%                       | NO_REPLICATION_FILTER

@@ -8,10 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ServerStatusTest {
 
     @ParameterizedTest(name = "{0}")
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
                     it has never replicated                       | 0-1-500                | 0-2:1-147
                     it was promoted before the transaction        | 0-3-100,0-1-500        | 0-2:101-147
                     it lists an earlier one of that origin        | 0-2-90,0-3-300,0-1-500 | 0-2:91-147

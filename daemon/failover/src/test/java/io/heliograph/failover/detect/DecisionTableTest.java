@@ -171,16 +171,14 @@ class DecisionTableTest {
                     text.contains("n") || isOther || isEmpty ? "second " + runId : runId,
                     isEmpty ? "" : isOther ? "other:1-2" : "origin:1-9",
                     text.contains("u") ? 1 : 0);
-            ProbeResult probeResult =
-                    switch (text.charAt(1)) {
-                        case 'x' -> ProbeResult.without(State.UNREACHABLE, "");
-                        case '?' -> ProbeResult.without(State.FAILED, "");
-                        default -> ProbeResult.reachable(
-                                        isWritable,
-                                        source < 0 ? null : server(text.charAt(source + 1)),
-                                        text.contains("+"))
-                                .withStatus(status);
-                    };
+            ProbeResult probeResult = switch (text.charAt(1)) {
+                case 'x' -> ProbeResult.without(State.UNREACHABLE, "");
+                case '?' -> ProbeResult.without(State.FAILED, "");
+                default ->
+                    ProbeResult.reachable(
+                                    isWritable, source < 0 ? null : server(text.charAt(source + 1)), text.contains("+"))
+                            .withStatus(status);
+            };
             long stopped = isAlive ? 0 : 9_000;
             long left = isCopy ? 30_000 : isWritable ? 5_000 : 0;
             all.put(

@@ -129,8 +129,10 @@ class CandidatesTest {
     void when_the_master_is_dead_then_a_replica_with_a_stopped_applier_is_eligible() {
         Source stopped =
                 new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "", null, false);
-        view.computeIfPresent(REPLICA, (server, at) -> ProbeResult.reachable(false, MASTER, false)
-                .withStatus(at.server().with(false, List.of(stopped))));
+        view.computeIfPresent(
+                REPLICA,
+                (server, at) -> ProbeResult.reachable(false, MASTER, false)
+                        .withStatus(at.server().with(false, List.of(stopped))));
         assertThat(evaluate(List.of()).isEligible()).isFalse();
         view.remove(MASTER);
         assertThat(evaluate(List.of()).isEligible()).isTrue();

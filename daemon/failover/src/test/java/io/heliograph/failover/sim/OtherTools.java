@@ -109,9 +109,10 @@ public final class OtherTools {
     public void report(SimServer server) {
         sim.trace("a hook reports " + server);
         promotions.onReported(server);
-        sim.nodes.stream().filter(SimNode::isRunning).findFirst().ifPresent(node -> new SimReport(
-                        sim, node, server.address())
-                .round());
+        sim.nodes.stream()
+                .filter(SimNode::isRunning)
+                .findFirst()
+                .ifPresent(node -> new SimReport(sim, node, server.address()).round());
     }
 
     /** The operator accepts the data of the published master. */

@@ -53,10 +53,10 @@ public final class Setup {
     public boolean isSameDcOnly;
     public boolean hasEvents;
 
-    /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
     /** As during a rolling upgrade. */
     public boolean staysAtFirstLevel;
 
+    /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
     public boolean showsHeartbeats = true;
 
     /** Whether each node knows its data centre. */

@@ -98,8 +98,9 @@ public final class SimExecution<T> {
         } else if (operation instanceof Operation.Repoint repoint) {
             repoint(repoint);
         } else if (operation instanceof Operation.DisableEvents) {
-            add("disable the events", () -> server.enabledEvents()
-                    .forEach(event -> server.alterEvent(event, false, false)));
+            add(
+                    "disable the events",
+                    () -> server.enabledEvents().forEach(event -> server.alterEvent(event, false, false)));
         } else if (operation instanceof Operation.SetReadOnly) {
             add("set read_only", server::beginReadOnly);
 

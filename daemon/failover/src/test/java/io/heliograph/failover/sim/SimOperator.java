@@ -365,10 +365,11 @@ public final class SimOperator {
                 .filter(server -> view.actual(server).isReachable())
                 .filter(server -> view.actual(server).source() == null || Replicas.isPromoted(view.actual(server)))
                 .toList();
-        Predicate<HostPort> isNewest = server -> tops.stream().allMatch(other -> view.actual(server)
-                .server()
-                .executed()
-                .contains(view.actual(other).server().executed()));
+        Predicate<HostPort> isNewest = server -> tops.stream()
+                .allMatch(other -> view.actual(server)
+                        .server()
+                        .executed()
+                        .contains(view.actual(other).server().executed()));
         HostPort published = sim.cluster().master().address();
         // if the positions do not decide, the roles show which server the applications wrote to last
         HostPort newest = tops.stream()
@@ -434,9 +435,10 @@ public final class SimOperator {
                         sim.cluster().policy().timing().cooldownAfterAbortMillis()));
             }
             case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, null));
-            case "unsafe" -> words.get(2).equals("declare-stopped")
-                    ? declareStopped(sim.servers.get(HostPort.parse(words.get(4))))
-                    : acceptData(HostPort.parse(words.get(4)));
+            case "unsafe" ->
+                words.get(2).equals("declare-stopped")
+                        ? declareStopped(sim.servers.get(HostPort.parse(words.get(4))))
+                        : acceptData(HostPort.parse(words.get(4)));
             case "maintenance" -> {
                 if (!words.contains("--end")) {
                     throw new IllegalArgumentException("the operator does not know the command " + command);
@@ -444,19 +446,21 @@ public final class SimOperator {
                 yield commit(new Command.Pause(ALIAS, HostPort.parse(words.get(2)), 0, wallMillis(), ""));
             }
             case "rejoin" -> rejoin(HostPort.parse(words.get(3)));
-                // the dry run for all clusters shows no other cluster here, so the operator goes ahead
+            // the dry run for all clusters shows no other cluster here, so the operator goes ahead
             case "resume" -> commit(new Command.Pause(words.contains(ALIAS) ? ALIAS : "", null, 0, wallMillis(), ""));
             case "publish" -> {
                 mustTidy = true;
                 yield commit(setMaster(HostPort.parse(words.get(3))));
             }
-            default -> switch (command.replace("heliograph cluster configure " + ALIAS + " ", "")) {
-                case "--auto-failover" -> enableAutomaticFailover();
-                case "--no-strict" -> configure(
-                        each -> each.withPolicy(each.policy().withStrict(false)));
-                case "--no-same-dc-only" -> place(each -> new Placement(each.dataCentres(), each.preferred(), false));
-                default -> throw new IllegalArgumentException("the operator does not know the command " + command);
-            };
+            default ->
+                switch (command.replace("heliograph cluster configure " + ALIAS + " ", "")) {
+                    case "--auto-failover" -> enableAutomaticFailover();
+                    case "--no-strict" ->
+                        configure(each -> each.withPolicy(each.policy().withStrict(false)));
+                    case "--no-same-dc-only" ->
+                        place(each -> new Placement(each.dataCentres(), each.preferred(), false));
+                    default -> throw new IllegalArgumentException("the operator does not know the command " + command);
+                };
         };
     }
 

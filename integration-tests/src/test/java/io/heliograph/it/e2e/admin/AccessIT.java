@@ -121,8 +121,9 @@ class AccessIT {
 
     @Test
     void when_nodes_write_logs_then_they_contain_no_secret() {
-        assertThat(group.nodes()).allSatisfy(node -> assertThat(node.log())
-                .doesNotContain(CREDENTIALS.bearer().substring("test.".length()))
-                .doesNotContain("sha256$"));
+        assertThat(group.nodes())
+                .allSatisfy(node -> assertThat(node.log())
+                        .doesNotContain(CREDENTIALS.bearer().substring("test.".length()))
+                        .doesNotContain("sha256$"));
     }
 }

@@ -109,8 +109,9 @@ class InitIT {
 
         CliResult all = done(command("-c", "submit-masters-to-kv-stores"));
         assertThat(all.stdout()).contains("mysql/master/shop:127.0.0.1:3306", "mysql/master/users:127.0.0.3:3306");
-        assertThat(revisions()).hasSize(2).allSatisfy((alias, revision) -> assertThat(revision)
-                .isGreaterThan(afterOne.get(alias)));
+        assertThat(revisions())
+                .hasSize(2)
+                .allSatisfy((alias, revision) -> assertThat(revision).isGreaterThan(afterOne.get(alias)));
 
         newNode("dc4");
         List<String> next = init().stdout().lines().toList();
@@ -123,12 +124,13 @@ class InitIT {
         awaitVoters(4);
 
         done(command("publish", "shop", "127.0.0.2:3306", "--wait", "all", "--timeout", "20s"));
-        assertThat(servers).allSatisfy(server -> assertThat(server.output().lines())
-                // a busy machine can cause an election
-                .filteredOn(line -> !line.contains("Stepping down as leader"))
-                // or delay the first handshake of a process, which is repeated
-                .filteredOn(line -> !line.contains("handshake timed out after"))
-                .noneMatch(line -> line.contains("WARN") || line.contains("ERROR")));
+        assertThat(servers)
+                .allSatisfy(server -> assertThat(server.output().lines())
+                        // a busy machine can cause an election
+                        .filteredOn(line -> !line.contains("Stepping down as leader"))
+                        // or delay the first handshake of a process, which is repeated
+                        .filteredOn(line -> !line.contains("handshake timed out after"))
+                        .noneMatch(line -> line.contains("WARN") || line.contains("ERROR")));
 
         Files.writeString(files().resolve("dc2/heliograph.yaml"), "topolgy: {}\n", StandardOpenOption.APPEND);
         await().atMost(DataCentres.SOON)

@@ -43,10 +43,11 @@ class NotificationsIT {
             follower.publish("orders", "127.0.2.1:3306").orThrow();
             follower.publish("orders", "127.0.2.2:3306").orThrow();
 
-            await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                            follower.get("/v1/status").body().toString())
-                    .contains("cannot deliver notifications", error, "heliograph notify --test")
-                    .doesNotContain("s3cret"));
+            await().atMost(DataCentres.SOON)
+                    .untilAsserted(
+                            () -> assertThat(follower.get("/v1/status").body().toString())
+                                    .contains("cannot deliver notifications", error, "heliograph notify --test")
+                                    .doesNotContain("s3cret"));
             assertThat(follower.post("/v1/notify", Map.of()).body().path("url").asText())
                     .isEqualTo(error);
             group.nodes().forEach(node -> assertThat(node.log()).doesNotContain("s3cret"));

@@ -130,10 +130,11 @@ class UntrustedPeersIT {
      * @param node prefix of the node ids whose logs are searched
      */
     private static void awaitLog(String node, String... texts) {
-        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(group.nodes().stream()
-                        .filter(each -> each.id().startsWith(node))
-                        .flatMap(each -> each.log().lines()))
-                .anySatisfy(line -> assertThat(line).contains(texts)));
+        await().atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(group.nodes().stream()
+                                .filter(each -> each.id().startsWith(node))
+                                .flatMap(each -> each.log().lines()))
+                        .anySatisfy(line -> assertThat(line).contains(texts)));
     }
 
     @Test
@@ -166,9 +167,10 @@ class UntrustedPeersIT {
             try (MemberNetwork removed = connect(id, files, "dc1", "dc2")) {
                 for (String node : List.of("dc1", "dc2")) {
                     NodeIdentity identity = NodeIdentity.decode(send(removed, node, JoinProcedure.IDENTITY, ""));
-                    await().atMost(DataCentres.SOON).untilAsserted(() -> assertThatThrownBy(
-                                    () -> send(removed, node, identity.group().subject(), "append"))
-                            .hasStackTraceContaining("'" + id + "' is not a member"));
+                    await().atMost(DataCentres.SOON)
+                            .untilAsserted(() -> assertThatThrownBy(() ->
+                                            send(removed, node, identity.group().subject(), "append"))
+                                    .hasStackTraceContaining("'" + id + "' is not a member"));
                     assertThatThrownBy(() -> send(removed, node, JoinProcedure.ADMIT, "dc2"))
                             .hasStackTraceContaining("'" + id + "' is not a member");
                 }
@@ -300,12 +302,13 @@ class UntrustedPeersIT {
                                             databases.server(2).address(),
                                             "127.0.0.1:" + hostile.getLocalPort())))
                     .orThrow();
-            await().atMost(DataCentres.SOON).until(() -> group.awaitLeader()
-                    .get("/v1/clusters/shop/topology")
-                    .body()
-                    .path("servers")
-                    .findValuesAsText("known")
-                    .contains("true"));
+            await().atMost(DataCentres.SOON)
+                    .until(() -> group.awaitLeader()
+                            .get("/v1/clusters/shop/topology")
+                            .body()
+                            .path("servers")
+                            .findValuesAsText("known")
+                            .contains("true"));
 
             AtomicLong sent = new AtomicLong();
             Thread thread = new Thread(() -> sendColumns(hostile, sent));
@@ -376,8 +379,7 @@ class UntrustedPeersIT {
             site.start();
             browser.open("http://127.0.0.1:" + site.getAddress().getPort() + "/");
 
-            browser.run(
-                    """
+            browser.run("""
                     const node = arguments[0], body = '{"master":"6.6.6.6:3306"}';
                     const image = new Image();
                     image.src = node + '/api/set-cluster-alias/orders?alias=stolen';
@@ -386,13 +388,13 @@ class UntrustedPeersIT {
                       fetch(node + '/v1/clusters/orders/promotion',
                         { method: 'POST', mode: 'no-cors', headers: { 'Content-Type': type }, body }).catch(() => {});
                     }
-                    """,
-                    node.httpUri().toString());
+                    """, node.httpUri().toString());
 
-            await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                            node.log().lines().filter(line -> line.contains("audit") && line.contains(" 403 ")))
-                    .anySatisfy(line -> assertThat(line).contains("/promotion"))
-                    .anySatisfy(line -> assertThat(line).contains("/api/set-cluster-alias")));
+            await().atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(
+                                    node.log().lines().filter(line -> line.contains("audit") && line.contains(" 403 ")))
+                            .anySatisfy(line -> assertThat(line).contains("/promotion"))
+                            .anySatisfy(line -> assertThat(line).contains("/api/set-cluster-alias")));
             assertThat(node.get("/v1/clusters/orders").orThrow().path("master").asText())
                     .isEqualTo(MASTER);
         } finally {

@@ -140,11 +140,12 @@ class DeliveryWaitIT {
         try {
             CompletableFuture<Timed> response =
                     CompletableFuture.supplyAsync(() -> publish(stopped, "stopped", 21, "wait=local&" + longestWait()));
-            await().atMost(DataCentres.SOON).until(() -> stopped.get("/v1/clusters/stopped")
-                    .orThrow()
-                    .path("master")
-                    .asText()
-                    .equals("127.0.0.21:3306"));
+            await().atMost(DataCentres.SOON)
+                    .until(() -> stopped.get("/v1/clusters/stopped")
+                            .orThrow()
+                            .path("master")
+                            .asText()
+                            .equals("127.0.0.21:3306"));
             assertThat(response).isNotDone();
             assertThat(stopped.terminate()).isIn(0, 143);
             assertThat(response.get(1, TimeUnit.SECONDS).response().status()).isEqualTo(202);

@@ -47,8 +47,9 @@ class DisputedMasterIT {
 
             centres.group.awaitLeader().publish("users", "127.0.0.32:3306").orThrow();
             centres.awaitMaster("users", "127.0.0.32:3306", RUNNING);
-            await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(status(centres))
-                    .contains("orders is held", "dc1 has " + RIGHT, "dc2 has " + WRONG));
+            await().atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(status(centres))
+                            .contains("orders is held", "dc1 has " + RIGHT, "dc2 has " + WRONG));
             assertThat(centres.consul("dc1").get(HEAD)).hasValue(RIGHT);
             assertThat(centres.consul("dc2").get(HEAD)).isEmpty();
             assertThat(dc2.get("/health/master/orders/" + WRONG).status()).isEqualTo(503);
@@ -57,10 +58,11 @@ class DisputedMasterIT {
                     "publish", "orders", RIGHT, "-e", dc1.httpUri().toString());
             assertThat(publish.exitCode()).as(publish.stderr()).isZero();
             centres.awaitMaster("orders", RIGHT, RUNNING);
-            await().atMost(DataCentres.SOON).pollInterval(Duration.ofSeconds(1)).untilAsserted(() -> assertThat(
-                            status(centres))
-                    .contains("state-mismatch")
-                    .doesNotContain("is held"));
+            await().atMost(DataCentres.SOON)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThat(status(centres))
+                            .contains("state-mismatch")
+                            .doesNotContain("is held"));
 
             centres.node("dc3").start();
             assertThat(dc2.awaitExit()).isEqualTo(11);

@@ -57,10 +57,12 @@ class DnsOutageIT {
                     "namespace", "databases",
                     "url", "https://kubernetes.test:" + toKubernetes.port(),
                     "service-account", kubernetes.prepareStore("databases").toString());
-            try (NodeWithAllStores all = NodeWithAllStores.start(DnsOutageIT::useName, group -> withHosts(group, hosts)
-                    .storeFor("dc1", etcdStore("etcd", toEtcd, client))
-                    .storeFor("dc1", etcdStore("misnamed", toEtcd, client))
-                    .storeFor("dc1", services))) {
+            try (NodeWithAllStores all = NodeWithAllStores.start(
+                    DnsOutageIT::useName,
+                    group -> withHosts(group, hosts)
+                            .storeFor("dc1", etcdStore("etcd", toEtcd, client))
+                            .storeFor("dc1", etcdStore("misnamed", toEtcd, client))
+                            .storeFor("dc1", services))) {
                 HeliographNode node = all.node();
                 node.publish("shop", "192.0.2.1:3306").orThrow();
                 awaitStores(node, true);
@@ -73,9 +75,10 @@ class DnsOutageIT {
                 relays.forEach(TcpRelay::cut);
                 node.publish("shop", "192.0.2.2:3306").orThrow();
                 awaitStores(node, false);
-                await().atMost(SOON).untilAsserted(() -> assertThat(
-                                node.get("/v1/status").orThrow().findValuesAsText("name"))
-                        .contains("dns-failure"));
+                await().atMost(SOON)
+                        .untilAsserted(() -> assertThat(
+                                        node.get("/v1/status").orThrow().findValuesAsText("name"))
+                                .contains("dns-failure"));
                 relays.forEach(TcpRelay::heal);
 
                 awaitStores(node, true);

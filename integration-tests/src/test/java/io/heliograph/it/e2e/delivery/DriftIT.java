@@ -127,8 +127,9 @@ class DriftIT {
         for (String store : new String[] {"consul", "zk", "maria", "pg"}) {
             awaitPort(store);
         }
-        await().atMost(DataCentres.SOON).until(() -> metric("heliograph_drift_repairs_total{store=\"consul\"}")
-                .matches(".* [1-9][0-9.]*"));
+        await().atMost(DataCentres.SOON)
+                .until(() -> metric("heliograph_drift_repairs_total{store=\"consul\"}")
+                        .matches(".* [1-9][0-9.]*"));
     }
 
     @Test

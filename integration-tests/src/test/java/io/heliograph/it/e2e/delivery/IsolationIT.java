@@ -48,8 +48,8 @@ class IsolationIT {
                 case HANGING -> server.pause();
                 case DROPPING_PACKETS -> relay.cut();
                 case SLOW -> relay.slow(Duration.ofSeconds(5));
-                case RETURNING_500 -> relay.respondWith(
-                        "HTTP/1.1 500 Internal Server Error\r\nContent-Length: 2\r\n\r\nno");
+                case RETURNING_500 ->
+                    relay.respondWith("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 2\r\n\r\nno");
                 case DENIED -> StorePermissions.setDenied(stores, store, alias, true);
                 case READ_ONLY -> StorePermissions.setReadOnly(stores, store, true);
             }
@@ -87,9 +87,10 @@ class IsolationIT {
     }
 
     static Stream<Arguments> faults() {
-        return Stream.of("consul", "zk", "maria", "pg").flatMap(store -> Stream.of(Fault.values())
-                .filter(fault -> fault.appliesTo(store))
-                .map(fault -> Arguments.of(store, fault)));
+        return Stream.of("consul", "zk", "maria", "pg")
+                .flatMap(store -> Stream.of(Fault.values())
+                        .filter(fault -> fault.appliesTo(store))
+                        .map(fault -> Arguments.of(store, fault)));
     }
 
     @ParameterizedTest

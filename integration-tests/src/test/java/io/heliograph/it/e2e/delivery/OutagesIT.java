@@ -46,25 +46,30 @@ class OutagesIT {
         centres.consul("dc2").stop();
         centres.publish("down", "127.0.0.22:3306");
         centres.awaitMaster("down", "127.0.0.22:3306", List.of("dc1", "dc3"));
-        await().atMost(DataCentres.SOON).until(() -> centres.node("dc2")
-                .store("consul")
-                .path("state")
-                .asText()
-                .equals("down"));
-        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                        centres.node("dc2").store("internal").path("pending").asInt())
-                .isZero());
+        await().atMost(DataCentres.SOON)
+                .until(() -> centres.node("dc2")
+                        .store("consul")
+                        .path("state")
+                        .asText()
+                        .equals("down"));
+        await().atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(centres.node("dc2")
+                                .store("internal")
+                                .path("pending")
+                                .asInt())
+                        .isZero());
 
         // a Consul that restarts may return nothing before it has replayed its log
         watcher.checker().allowLoss();
         centres.consul("dc2").restart();
         watcher.awaitMaster("127.0.0.22:3306", DataCentres.SOON);
         watcher.assertConsistent();
-        await().atMost(DataCentres.SOON).until(() -> centres.node("dc2")
-                .store("consul")
-                .path("state")
-                .asText()
-                .equals("up"));
+        await().atMost(DataCentres.SOON)
+                .until(() -> centres.node("dc2")
+                        .store("consul")
+                        .path("state")
+                        .asText()
+                        .equals("up"));
     }
 
     @Test

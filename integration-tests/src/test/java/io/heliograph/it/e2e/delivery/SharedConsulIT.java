@@ -45,10 +45,11 @@ class SharedConsulIT {
 
             watcher.awaitMaster(master(FAILOVERS), DataCentres.SOON);
             for (HeliographNode node : group.nodes()) {
-                await().atMost(DataCentres.SOON).until(() -> node.requireStatus()
-                        .path("stores")
-                        .findValuesAsText("pending")
-                        .equals(List.of("0", "0")));
+                await().atMost(DataCentres.SOON)
+                        .until(() -> node.requireStatus()
+                                .path("stores")
+                                .findValuesAsText("pending")
+                                .equals(List.of("0", "0")));
             }
             watcher.awaitMaster(master(FAILOVERS), DataCentres.SOON);
             watcher.assertConsistent();
@@ -96,8 +97,9 @@ class SharedConsulIT {
     }
 
     private static void awaitMaster(ConsulServer consul, String master) {
-        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(consul.get("mysql/master/shared"))
-                .contains(master));
+        await().atMost(DataCentres.SOON)
+                .untilAsserted(
+                        () -> assertThat(consul.get("mysql/master/shared")).contains(master));
     }
 
     private static GroupBuilder shared(ConsulServer consul) {

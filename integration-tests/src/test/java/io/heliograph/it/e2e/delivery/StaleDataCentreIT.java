@@ -165,8 +165,8 @@ class StaleDataCentreIT {
         switch (fault) {
             case NODE_CUT_OFF -> centres.group.cut("dc3");
             case NODE_STOPPED -> dc3().kill9();
-            case STORE_DOWN, NODE_RESTARTS_WHILE_STORE_IS_DOWN -> centres.consul("dc3")
-                    .stop();
+            case STORE_DOWN, NODE_RESTARTS_WHILE_STORE_IS_DOWN ->
+                centres.consul("dc3").stop();
             case STORE_MISSING_FROM_FILE -> {
                 dc3().terminate();
                 Files.writeString(
@@ -189,8 +189,8 @@ class StaleDataCentreIT {
         switch (fault) {
             case NODE_CUT_OFF -> centres.group.heal("dc3");
             case NODE_STOPPED -> dc3().start();
-            case STORE_DOWN, NODE_RESTARTS_WHILE_STORE_IS_DOWN -> centres.consul("dc3")
-                    .restart();
+            case STORE_DOWN, NODE_RESTARTS_WHILE_STORE_IS_DOWN ->
+                centres.consul("dc3").restart();
             case STORE_MISSING_FROM_FILE -> {
                 Files.writeString(dc3().configFile(), fileOfDc3);
                 dc3().post("/v1/reload", Map.of()).orThrow();

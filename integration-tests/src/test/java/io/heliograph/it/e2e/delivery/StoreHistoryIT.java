@@ -162,12 +162,14 @@ class StoreHistoryIT {
             awaitEverywhere("rebuilt", NEW);
         }
         stores.publish("rebuilt", OLD);
-        await("command").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(stores.node()
-                        .get("/v1/status")
-                        .orThrow()
-                        .at("/problems/0/remedy/command")
-                        .asText())
-                .isEqualTo("heliograph adopt --dry-run"));
+        await("command")
+                .atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(stores.node()
+                                .get("/v1/status")
+                                .orThrow()
+                                .at("/problems/0/remedy/command")
+                                .asText())
+                        .isEqualTo("heliograph adopt --dry-run"));
 
         String endpoint = stores.node().httpUri().toString();
         CliResult dry = stores.group().cli("adopt", "--dry-run", "-e", endpoint);

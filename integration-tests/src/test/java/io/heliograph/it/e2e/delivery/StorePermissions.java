@@ -29,16 +29,17 @@ final class StorePermissions {
 
     /** Gives the daemon an ordinary account in the databases: an administrator's privileges cannot be revoked. */
     static void useUnprivilegedAccount(String store, Map<String, Object> config) {
-        List<String> statements =
-                switch (store) {
-                    case "maria" -> List.of(
-                            "create user " + ACCOUNT + " identified by '" + PASSWORD + "'",
-                            "grant all on heliograph.* to " + ACCOUNT);
-                    case "pg" -> List.of(
-                            "create role " + ACCOUNT + " login password '" + PASSWORD + "'",
-                            "grant all on schema public to " + ACCOUNT);
-                    default -> List.of();
-                };
+        List<String> statements = switch (store) {
+            case "maria" ->
+                List.of(
+                        "create user " + ACCOUNT + " identified by '" + PASSWORD + "'",
+                        "grant all on heliograph.* to " + ACCOUNT);
+            case "pg" ->
+                List.of(
+                        "create role " + ACCOUNT + " login password '" + PASSWORD + "'",
+                        "grant all on schema public to " + ACCOUNT);
+            default -> List.of();
+        };
         if (!statements.isEmpty()) {
             run(config, statements);
             config.put("user", ACCOUNT);
@@ -51,14 +52,15 @@ final class StorePermissions {
         switch (store) {
             case "consul" -> denyConsul((ConsulServer) stores.store(store).server(), denied);
             case "zk" -> denyZooKeeper(stores.store(store), alias, denied);
-            case "maria" -> run(
-                    stores,
-                    store,
-                    denied
-                            ? List.of("revoke all on heliograph.* from " + ACCOUNT, "kill user " + ACCOUNT)
-                            : List.of("grant all on heliograph.* to " + ACCOUNT));
-            default -> run(
-                    stores, store, List.of("alter table kv_store owner to " + (denied ? "heliograph" : ACCOUNT)));
+            case "maria" ->
+                run(
+                        stores,
+                        store,
+                        denied
+                                ? List.of("revoke all on heliograph.* from " + ACCOUNT, "kill user " + ACCOUNT)
+                                : List.of("grant all on heliograph.* to " + ACCOUNT));
+            default ->
+                run(stores, store, List.of("alter table kv_store owner to " + (denied ? "heliograph" : ACCOUNT)));
         }
     }
 

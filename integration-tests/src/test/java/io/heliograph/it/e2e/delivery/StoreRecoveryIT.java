@@ -54,10 +54,12 @@ class StoreRecoveryIT {
     }
 
     private static void awaitStatus(String... parts) {
-        await().atMost(SOON).untilAsserted(() -> assertThat(Distribution.cli(List.of(
-                                "status", "--endpoint=" + group.node("dc1").httpUri()))
-                        .stdout())
-                .contains(parts));
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(Distribution.cli(List.of(
+                                        "status",
+                                        "--endpoint=" + group.node("dc1").httpUri()))
+                                .stdout())
+                        .contains(parts));
     }
 
     @Test
@@ -118,10 +120,11 @@ class StoreRecoveryIT {
 
         node.start();
 
-        await().atMost(SOON).untilAsserted(() -> assertThat(node.get("/v1/kv?prefix=mysql/master/stock&store=internal")
-                        .body()
-                        .toString())
-                .contains(OLD));
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(node.get("/v1/kv?prefix=mysql/master/stock&store=internal")
+                                .body()
+                                .toString())
+                        .contains(OLD));
         assertThat(node.dataDir().resolve("heliograph.db.damaged")).exists();
         assertThat(node.log()).contains("heliograph.db.damaged");
         awaitStatus("All is well");

@@ -76,20 +76,25 @@ class StoresIT {
     private static void awaitEverywhere(String alias, Map<String, String> keys) {
         String head = "mysql/master/" + alias;
         for (String id : DataCentres.IDS) {
-            await(id).atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                            centres.consul(id).list(head))
-                    .isEqualTo(keys));
-            await(id).atMost(DataCentres.SOON).untilAsserted(() -> assertThat(internal(id, head))
-                    .isEqualTo(keys));
+            await(id)
+                    .atMost(DataCentres.SOON)
+                    .untilAsserted(
+                            () -> assertThat(centres.consul(id).list(head)).isEqualTo(keys));
+            await(id)
+                    .atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(internal(id, head)).isEqualTo(keys));
         }
-        await("zookeeper").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(inZooKeeper(keys))
-                .isEqualTo(keys));
-        await("mariadb").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                        inTable(mariadb.jdbcUrl(), mariadb.user(), mariadb.password(), head))
-                .isEqualTo(keys));
-        await("postgres").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                        inTable(postgres.jdbcUrl(), postgres.user(), postgres.password(), head))
-                .isEqualTo(keys));
+        await("zookeeper")
+                .atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(inZooKeeper(keys)).isEqualTo(keys));
+        await("mariadb")
+                .atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(inTable(mariadb.jdbcUrl(), mariadb.user(), mariadb.password(), head))
+                        .isEqualTo(keys));
+        await("postgres")
+                .atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(inTable(postgres.jdbcUrl(), postgres.user(), postgres.password(), head))
+                        .isEqualTo(keys));
     }
 
     private static Map<String, String> internal(String id, String head) {

@@ -69,27 +69,33 @@ class FailoverDecisionsIT extends ReparentFixture {
     }
 
     private void awaitMaster(int server) {
-        await("the master").atMost(SOON).ignoreExceptions().untilAsserted(() -> assertThat(master() == server
-                        && isWritable(server)
-                        && !topology().path("withdrawn").asBoolean())
-                .as(() -> topology() + group.awaitLeader().lastLines())
-                .isTrue());
+        await("the master")
+                .atMost(SOON)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(master() == server
+                                && isWritable(server)
+                                && !topology().path("withdrawn").asBoolean())
+                        .as(() -> topology() + group.awaitLeader().lastLines())
+                        .isTrue());
     }
 
     /** Waits until the readiness has this blocker, and returns it. */
     private JsonNode awaitBlocker(String name) {
-        await(name).atMost(SOON).untilAsserted(() -> assertThat(
-                        readiness().path("blockers").findValuesAsText("name"))
-                .as(() -> topology().toString())
-                .containsExactly(name));
+        await(name)
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(readiness().path("blockers").findValuesAsText("name"))
+                        .as(() -> topology().toString())
+                        .containsExactly(name));
         return readiness().path("blockers").path(0);
     }
 
     private void awaitCondition(String condition, Duration lasting) {
-        await(condition).atMost(SOON).during(lasting).untilAsserted(() -> assertThat(
-                        topology().path("condition").asText())
-                .as(() -> topology().toString())
-                .isEqualTo(condition));
+        await(condition)
+                .atMost(SOON)
+                .during(lasting)
+                .untilAsserted(() -> assertThat(topology().path("condition").asText())
+                        .as(() -> topology().toString())
+                        .isEqualTo(condition));
     }
 
     // ---- maintenance, pauses and restarts
@@ -143,8 +149,9 @@ class FailoverDecisionsIT extends ReparentFixture {
         write(1);
         for (int i = 2; i <= 3; i++) {
             int replica = i;
-            await("the write").atMost(SOON).until(() -> query(replica, "select count(*) from notes")
-                    .equals("1"));
+            await("the write")
+                    .atMost(SOON)
+                    .until(() -> query(replica, "select count(*) from notes").equals("1"));
             assertThat(isWritable(replica)).isFalse();
         }
         assertThat(topology().at("/monitoring/cooldownUntil").isNull())
@@ -328,11 +335,13 @@ class FailoverDecisionsIT extends ReparentFixture {
 
         databases.server(1).startWithoutWaiting();
 
-        await("the condition").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
-                        .get("/v1/clusters/orders/topology")
-                        .orThrow()
-                        .toString())
-                .contains("of its own, which it would skip", "heliograph rebuild orders " + address(1)));
+        await("the condition")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(group.awaitLeader()
+                                .get("/v1/clusters/orders/topology")
+                                .orThrow()
+                                .toString())
+                        .contains("of its own, which it would skip", "heliograph rebuild orders " + address(1)));
         assertThat(query(1, "select count(*) from notes where i >= 100")).isEqualTo("0");
     }
 
@@ -381,9 +390,12 @@ class FailoverDecisionsIT extends ReparentFixture {
         databases.server(3).startWithoutWaiting();
         awaitErrantTransactions(3, "that " + address(2) + " lacks");
         databases.server(1).startWithoutWaiting();
-        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(
-                        2, "select count(*) from information_schema.processlist where command = 'Binlog Dump'")
-                .equals("1"));
+        await("the rejoin")
+                .atMost(SOON)
+                .ignoreExceptions()
+                .until(() -> query(
+                                2, "select count(*) from information_schema.processlist where command = 'Binlog Dump'")
+                        .equals("1"));
         databases.server(3).stop();
         awaitReparentDone(group.awaitLeader());
         switchover(Map.of("candidate", address(1))).orThrow();
@@ -417,10 +429,12 @@ class FailoverDecisionsIT extends ReparentFixture {
                     "flush local binary logs",
                     "flush local binary logs");
             CompletableFuture<JsonResponse> running = CompletableFuture.supplyAsync(() -> failover(Map.of()));
-            await("the blocker").atMost(SOON).until(() -> topology()
-                    .at("/lastOperation/timeline")
-                    .toString()
-                    .contains(address(3) + " is applying its relay log"));
+            await("the blocker")
+                    .atMost(SOON)
+                    .until(() -> topology()
+                            .at("/lastOperation/timeline")
+                            .toString()
+                            .contains(address(3) + " is applying its relay log"));
 
             JsonNode aborted = group.awaitLeader()
                     .post("/v1/clusters/orders/abort", Map.of())
@@ -433,20 +447,23 @@ class FailoverDecisionsIT extends ReparentFixture {
             assertThat(running.join().status()).isEqualTo(409);
         }
         databases.server(1).stop();
-        await("the advice").atMost(SOON).untilAsserted(() -> assertThat(
-                        topology().at("/problems/0/remedy").toString())
-                .contains("heliograph failover orders"));
+        await("the advice")
+                .atMost(SOON)
+                .untilAsserted(
+                        () -> assertThat(topology().at("/problems/0/remedy").toString())
+                                .contains("heliograph failover orders"));
         failover(Map.of()).orThrow();
         awaitMaster(3);
         assertThat(query(3, "select count(*) from notes")).isEqualTo("1");
     }
 
     private void awaitErrantTransactions(int server, String message) {
-        await("errant transactions").atMost(SOON).untilAsserted(() -> assertThat(
-                        topology().path("conditions"))
-                .as(() -> topology().toString())
-                .anySatisfy(
-                        each -> assertThat(each.toString()).contains("errant-transactions", address(server), message)));
+        await("errant transactions")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology().path("conditions"))
+                        .as(() -> topology().toString())
+                        .anySatisfy(each ->
+                                assertThat(each.toString()).contains("errant-transactions", address(server), message)));
     }
 
     // ---- abort
@@ -458,10 +475,12 @@ class FailoverDecisionsIT extends ReparentFixture {
             lock.execute("lock tables notes read");
             killMasterWithThirdServerAhead();
             CompletableFuture<JsonResponse> running = CompletableFuture.supplyAsync(() -> failover(Map.of()));
-            await("the blocker").atMost(SOON).until(() -> topology()
-                    .at("/lastOperation/timeline")
-                    .toString()
-                    .contains(address(3) + " is applying its relay log"));
+            await("the blocker")
+                    .atMost(SOON)
+                    .until(() -> topology()
+                            .at("/lastOperation/timeline")
+                            .toString()
+                            .contains(address(3) + " is applying its relay log"));
 
             JsonNode aborted = group.awaitLeader()
                     .post("/v1/clusters/orders/abort", Map.of())

@@ -44,12 +44,19 @@ class FleetIT {
 
     private final TestCredentials credentials = new TestCredentials();
     private final Path certificate = credentials.certificates().issue("db", "127.0.0.1");
-    private final String limitedToken = credentials.create("orders", "write", "--cluster", "orders").strip();
+    private final String limitedToken =
+            credentials.create("orders", "write", "--cluster", "orders").strip();
     private MariaDbReplicas databases;
     private HeliographGroup group;
 
     private static MariaDbReplicas startServers(int count, Path certificate, String option) throws SQLException {
-        MariaDbReplicas started = MariaDbReplicas.start(count, option, "--userstat", "--read-only", "--max-connections=50", "--slave-net-timeout=4",
+        MariaDbReplicas started = MariaDbReplicas.start(
+                count,
+                option,
+                "--userstat",
+                "--read-only",
+                "--max-connections=50",
+                "--slave-net-timeout=4",
                 "--ssl-ca=" + certificate.resolve("ca.pem"),
                 "--ssl-cert=" + certificate.resolve("node.pem"),
                 "--ssl-key=" + certificate.resolve("node.key"));
@@ -71,10 +78,17 @@ class FleetIT {
         monitor.put("ca", certificate.resolve("ca.pem").toString());
         group = HeliographGroup.builder()
                 .withAuthenticationOnly(credentials)
-                .topology(Map.of("mysql", monitor, "admin", MariaDbReplicas.login(MariaDbReplicas.ADMIN), "replication", MariaDbReplicas.replicationLogin()))
+                .topology(Map.of(
+                        "mysql",
+                        monitor,
+                        "admin",
+                        MariaDbReplicas.login(MariaDbReplicas.ADMIN),
+                        "replication",
+                        MariaDbReplicas.replicationLogin()))
                 .start();
         group.awaitNewestFormats();
-        asAdmin("heliograph cluster add orders %s@dc1 --server %s@dc2 --server %s@dc3".formatted(address(1), address(2), address(3)));
+        asAdmin("heliograph cluster add orders %s@dc1 --server %s@dc2 --server %s@dc3"
+                .formatted(address(1), address(2), address(3)));
         asAdmin("heliograph cluster configure orders --auto-failover");
         await().atMost(MINUTE).until(() -> isCandidate(2) && isCandidate(3));
     }
@@ -93,14 +107,18 @@ class FleetIT {
     @Test
     void when_a_limited_token_replaces_every_server_then_none_needs_registering_and_no_row_is_lost() throws Exception {
         start(6);
-        admit(IntStream.rangeClosed(1, 6).mapToObj(number -> address(number) + "@dc" + ((number - 1) % 3 + 1)).toList());
+        admit(IntStream.rangeClosed(1, 6)
+                .mapToObj(number -> address(number) + "@dc" + ((number - 1) % 3 + 1))
+                .toList());
 
         try (WritingApplication application = application(6)) {
             for (int old : List.of(3, 2, 1)) {
                 databases.repoint(old + 3, 1);
-                await("the new replica").atMost(MINUTE).untilAsserted(() -> assertThat(isCandidate(old + 3))
-                        .as(() -> cluster() + group.awaitLeader().lastLines())
-                        .isTrue());
+                await("the new replica")
+                        .atMost(MINUTE)
+                        .untilAsserted(() -> assertThat(isCandidate(old + 3))
+                                .as(() -> cluster() + group.awaitLeader().lastLines())
+                                .isTrue());
                 String retire = "set -e; server=" + address(old) + "\n" + Documentation.block(PAGE, "Retire");
                 succeed(retire, limitedToken);
                 succeed(retire, limitedToken);
@@ -109,37 +127,63 @@ class FleetIT {
             }
             application.stop();
 
-            assertThat(cluster().at("/monitoring/servers").valueStream().map(JsonNode::asText)).containsExactlyInAnyOrder(address(4), address(5), address(6));
+            assertThat(cluster().at("/monitoring/servers").valueStream().map(JsonNode::asText))
+                    .containsExactlyInAnyOrder(address(4), address(5), address(6));
             assertThat(application.missingOn(master(6) - 1)).isEmpty();
         }
         assertThat(switchovers()).isEqualTo(1);
     }
 
     @Test
-    void when_replicas_lie_outside_the_range_or_lack_a_valid_certificate_then_they_are_reported_without_a_login() throws Exception {
+    void when_replicas_lie_outside_the_range_or_lack_a_valid_certificate_then_they_are_reported_without_a_login()
+            throws Exception {
         start(4);
         try (Certificates otherCa = new Certificates();
                 MariaDbReplicas forged = startServers(1, otherCa.issue("db", "127.0.0.1"), "--server-id=99")) {
             String inRange = forged.server(1).address();
             admit(List.of(inRange + "@dc1"));
             databases.repoint(4, 1);
-            forged.run(1, "change master to master_host='127.0.0.1', master_port=%s, master_user='%s', master_password='%s', master_use_gtid=slave_pos"
-                            .formatted(address(1).split(":")[1], databases.server(1).user(), databases.server(1).password()), "start slave");
+            forged.run(
+                    1,
+                    "change master to master_host='127.0.0.1', master_port=%s, master_user='%s', master_password='%s', master_use_gtid=slave_pos"
+                            .formatted(
+                                    address(1).split(":")[1],
+                                    databases.server(1).user(),
+                                    databases.server(1).password()),
+                    "start slave");
 
-            await().atMost(MINUTE).untilAsserted(() -> assertThat(run("heliograph status --check orders", limitedToken).stdout())
-                    .contains("WARNING", "not monitored", databases.server(1).user() + "@127.0.0.1"));
+            await().atMost(MINUTE)
+                    .untilAsserted(() -> assertThat(run("heliograph status --check orders", limitedToken)
+                                    .stdout())
+                            .contains(
+                                    "WARNING",
+                                    "not monitored",
+                                    databases.server(1).user() + "@127.0.0.1"));
             assertThat(group.awaitLeader().log()).contains("Cannot admit " + inRange);
-            assertThat(run("heliograph switchover orders --dry-run", limitedToken).toString()).contains(databases.server(1).user() + "@127.0.0.1");
-            assertThat(run("heliograph cluster configure orders --server " + inRange, limitedToken).stderr()).contains("TLS");
-            for (String option : List.of("--server " + address(4), "--admit " + address(4) + "@dc1", "--remove-server " + address(3))) {
-                assertThat(run("heliograph cluster configure orders " + option, limitedToken).stderr()).contains("admin");
+            assertThat(run("heliograph switchover orders --dry-run", limitedToken)
+                            .toString())
+                    .contains(databases.server(1).user() + "@127.0.0.1");
+            assertThat(run("heliograph cluster configure orders --server " + inRange, limitedToken)
+                            .stderr())
+                    .contains("TLS");
+            for (String option : List.of(
+                    "--server " + address(4), "--admit " + address(4) + "@dc1", "--remove-server " + address(3))) {
+                assertThat(run("heliograph cluster configure orders " + option, limitedToken)
+                                .stderr())
+                        .contains("admin");
             }
 
-            String logins = "select count(*) from information_schema.user_statistics where user in ('%s', '%s')".formatted(MariaDbReplicas.MONITOR, MariaDbReplicas.ADMIN);
-            assertThat(List.of(databases.query(3, logins), databases.query(4, logins), forged.query(1, logins))).containsExactly("2", "0", "0");
+            String logins = "select count(*) from information_schema.user_statistics where user in ('%s', '%s')"
+                    .formatted(MariaDbReplicas.MONITOR, MariaDbReplicas.ADMIN);
+            assertThat(List.of(databases.query(3, logins), databases.query(4, logins), forged.query(1, logins)))
+                    .containsExactly("2", "0", "0");
 
-            asAdmin("heliograph cluster configure orders --binlog-client " + databases.server(1).user() + "@%");
-            await().atMost(MINUTE).until(() -> run("heliograph status --check orders", limitedToken).exitCode() == 0);
+            asAdmin("heliograph cluster configure orders --binlog-client "
+                    + databases.server(1).user() + "@%");
+            await().atMost(MINUTE)
+                    .until(() -> run("heliograph status --check orders", limitedToken)
+                                    .exitCode()
+                            == 0);
         }
     }
 
@@ -150,16 +194,24 @@ class FleetIT {
             for (String loop : List.of("Evacuate", "Evacuate", "Return", "Return")) {
                 asAdmin("set -e\n" + Documentation.block(PAGE, loop));
                 assertThat(master(3) == 1).isEqualTo(loop.equals("Return"));
-                await().atMost(MINUTE).until(() -> cluster().at("/monitoring/semiSyncSet").size() == 2);
+                await().atMost(MINUTE)
+                        .until(() -> cluster().at("/monitoring/semiSyncSet").size() == 2);
             }
             assertThat(switchovers()).isEqualTo(2);
 
             patch(List.of(3, 2, 1));
             assertThat(switchovers()).isEqualTo(3);
 
-            await().atMost(MINUTE).until(() -> cluster().at("/monitoring/semiSyncSet").size() == 2);
-            List<CompletableFuture<Integer>> racing = cluster().at("/monitoring/semiSyncSet").valueStream()
-                    .map(server -> CompletableFuture.supplyAsync(() -> group.awaitLeader().put(CLUSTER + "/maintenance/" + server.asText(), Map.of("for", "1h")).status(), task -> new Thread(task).start()))
+            await().atMost(MINUTE)
+                    .until(() -> cluster().at("/monitoring/semiSyncSet").size() == 2);
+            List<CompletableFuture<Integer>> racing = cluster()
+                    .at("/monitoring/semiSyncSet")
+                    .valueStream()
+                    .map(server -> CompletableFuture.supplyAsync(
+                            () -> group.awaitLeader()
+                                    .put(CLUSTER + "/maintenance/" + server.asText(), Map.of("for", "1h"))
+                                    .status(),
+                            task -> new Thread(task).start()))
                     .toList();
             assertThat(racing.stream().map(CompletableFuture::join)).containsExactlyInAnyOrder(200, 409);
 
@@ -171,21 +223,30 @@ class FleetIT {
 
     /** {@code patch-server} creates a file, and waits until this method has restarted the server. */
     private void patch(List<Integer> order) throws IOException, InterruptedException {
-        String script = "patch-server() { touch \"$1\"; while [ -e \"$1\" ]; do sleep 0.2; done; }\n" + Documentation.block(PAGE, "Patch");
+        String script = "patch-server() { touch \"$1\"; while [ -e \"$1\" ]; do sleep 0.2; done; }\n"
+                + Documentation.block(PAGE, "Patch");
         Path output = directory.resolve("output");
-        ProcessBuilder builder = new ProcessBuilder("bash", "-c", script, "patch").directory(directory.toFile()).redirectErrorStream(true).redirectOutput(output.toFile());
+        ProcessBuilder builder = new ProcessBuilder("bash", "-c", script, "patch")
+                .directory(directory.toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
         order.forEach(number -> builder.command().add(address(number)));
         builder.environment().putAll(environment(limitedToken));
         Process loop = builder.start();
         try {
             for (int number : order) {
                 Path request = directory.resolve(address(number));
-                await().atMost(MINUTE).untilAsserted(() -> assertThat(request).as(Files.readString(output)).exists());
+                await().atMost(MINUTE)
+                        .untilAsserted(() ->
+                                assertThat(request).as(Files.readString(output)).exists());
                 databases.server(number).stop();
- databases.server(number).startWithoutWaiting(); // waiting would write to it
+                databases.server(number).startWithoutWaiting(); // waiting would write to it
                 Files.delete(request);
             }
-            await().atMost(MINUTE).untilAsserted(() -> assertThat(loop.isAlive()).as(Files.readString(output)).isFalse());
+            await().atMost(MINUTE)
+                    .untilAsserted(() -> assertThat(loop.isAlive())
+                            .as(Files.readString(output))
+                            .isFalse());
             assertThat(loop.waitFor()).as(Files.readString(output)).isZero();
         } finally {
             loop.destroy();
@@ -197,7 +258,11 @@ class FleetIT {
     }
 
     private WritingApplication application(int servers) throws SQLException {
-        WritingApplication application = WritingApplication.start(IntStream.rangeClosed(1, servers).mapToObj(number -> databases.server(number).jdbcUrl()).toList(), 3);
+        WritingApplication application = WritingApplication.start(
+                IntStream.rangeClosed(1, servers)
+                        .mapToObj(number -> databases.server(number).jdbcUrl())
+                        .toList(),
+                3);
         application.setThrottled(true);
         return application;
     }
@@ -206,7 +271,9 @@ class FleetIT {
         JsonNode cluster = cluster();
         return cluster.at("/readiness/ready").asBoolean()
                 && List.of("/readiness/candidates", "/monitoring/semiSyncSet").stream()
-                        .allMatch(list -> cluster.at(list).valueStream().anyMatch(server -> server.asText().equals(address(number))));
+                        .allMatch(list -> cluster.at(list)
+                                .valueStream()
+                                .anyMatch(server -> server.asText().equals(address(number))));
     }
 
     private JsonNode cluster() {
@@ -214,11 +281,20 @@ class FleetIT {
     }
 
     private int master(int servers) {
-        return IntStream.rangeClosed(1, servers).mapToObj(this::address).toList().indexOf(cluster().path("master").asText()) + 1;
+        return IntStream.rangeClosed(1, servers)
+                        .mapToObj(this::address)
+                        .toList()
+                        .indexOf(cluster().path("master").asText())
+                + 1;
     }
 
     private long switchovers() {
-        return group.awaitLeader().get("/v1/history").orThrow().valueStream().filter(change -> change.path("kind").asText().equals("switchover")).count();
+        return group.awaitLeader()
+                .get("/v1/history")
+                .orThrow()
+                .valueStream()
+                .filter(change -> change.path("kind").asText().equals("switchover"))
+                .count();
     }
 
     private String address(int number) {
@@ -240,9 +316,13 @@ class FleetIT {
 
     private Map<String, String> environment(String token) {
         return Map.of(
-                "HOME", directory.toString(),
-                "PATH", Distribution.script().getParent() + ":" + System.getenv("PATH"),
-                "HELIOGRAPH_TOKEN", token,
-                "HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString());
+                "HOME",
+                directory.toString(),
+                "PATH",
+                Distribution.script().getParent() + ":" + System.getenv("PATH"),
+                "HELIOGRAPH_TOKEN",
+                token,
+                "HELIOGRAPH_ENDPOINTS",
+                group.awaitLeader().httpUri().toString());
     }
 }

@@ -164,8 +164,9 @@ class FullServerIT {
 
         assertThat(isAcknowledged).succeedsWithin(SOON).isEqualTo(false);
         endStorms();
-        eventually("the fence", () -> assertThat(servers.query(1, "select @@global.read_only"))
-                .isEqualTo("1"));
+        eventually(
+                "the fence",
+                () -> assertThat(servers.query(1, "select @@global.read_only")).isEqualTo("1"));
     }
 
     @ParameterizedTest
@@ -203,8 +204,9 @@ class FullServerIT {
         run(3, "stop replica");
         assertThat(query(1, isRaised)).isEqualTo("1");
         endStorms();
-        await("the operator's settings").atMost(SOON.plusMinutes(1)).until(() -> settings(1)
-                .equals((LIMIT - 5) + INIT_CONNECT));
+        await("the operator's settings")
+                .atMost(SOON.plusMinutes(1))
+                .until(() -> settings(1).equals((LIMIT - 5) + INIT_CONNECT));
     }
 
     private void awaitProtection(int master, int replicas) {

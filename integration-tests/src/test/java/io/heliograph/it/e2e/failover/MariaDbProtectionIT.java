@@ -54,8 +54,10 @@ class MariaDbProtectionIT extends ProtectionContract {
         }
 
         expectMaster(replica, "restart with truncation in the cooldown");
-        eventually("the advice", () -> assertThat(topology().toString())
-                .contains("of its own, which it would skip", "heliograph rebuild"));
+        eventually(
+                "the advice",
+                () -> assertThat(topology().toString())
+                        .contains("of its own, which it would skip", "heliograph rebuild"));
     }
 
     @Test
@@ -73,9 +75,10 @@ class MariaDbProtectionIT extends ProtectionContract {
         });
         servers.network(1).heal();
 
-        eventually("the warning", () -> assertThat(
-                        topology().at("/readiness/warnings").toString())
-                .contains(CANCEL_WARNING));
+        eventually(
+                "the warning",
+                () -> assertThat(topology().at("/readiness/warnings").toString())
+                        .contains(CANCEL_WARNING));
         assertThat(doctor()).contains(CANCEL_WARNING);
 
         awaitProtectionBy(2, 3);
@@ -104,8 +107,10 @@ class MariaDbProtectionIT extends ProtectionContract {
     }
 
     private void assertNoCancelWarning() {
-        always("no warning", SEVERAL_ROUNDS, () -> assertThat(topology().toString())
-                .doesNotContain(CANCEL_WARNING));
+        always(
+                "no warning",
+                SEVERAL_ROUNDS,
+                () -> assertThat(topology().toString()).doesNotContain(CANCEL_WARNING));
         assertThat(doctor()).doesNotContain(CANCEL_WARNING);
     }
 
@@ -138,8 +143,10 @@ class MariaDbProtectionIT extends ProtectionContract {
         heliograph(acceptData(3) + " --yes");
 
         awaitCandidates(2, 3);
-        eventually("strict mode", () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
-                .isEqualTo("1"));
+        eventually(
+                "strict mode",
+                () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
+                        .isEqualTo("1"));
     }
 
     @Test
@@ -155,8 +162,10 @@ class MariaDbProtectionIT extends ProtectionContract {
         heliograph(acceptData(3) + " --yes");
 
         awaitCandidates(2, 3);
-        eventually("strict mode", () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
-                .isEqualTo("1"));
+        eventually(
+                "strict mode",
+                () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
+                        .isEqualTo("1"));
         heliograph("switchover orders --candidate " + servers.address(3));
         awaitCandidates(1, 2);
     }

@@ -43,7 +43,8 @@ class MySql84ProtectionIT extends ProtectionContract {
         heliograph("rejoin orders " + servers.address(1));
 
         eventually(
-                "the condition", () -> assertThat(topology().path("conditions").toString())
+                "the condition",
+                () -> assertThat(topology().path("conditions").toString())
                         .contains(servers.address(1) + " has skipped"));
         awaitCandidates(3);
     }
@@ -67,9 +68,11 @@ class MySql84ProtectionIT extends ProtectionContract {
         assertThat(cli(acceptData(3) + " --dry-run").stdout())
                 .contains("incomplete", "grant replication slave", "grant transaction_gtid_tag");
         servers.run(1, "grant replication slave, transaction_gtid_tag on *.* to " + MariaDbReplicas.ADMIN);
-        eventually("the statements", () -> assertThat(heliograph(acceptData(3) + " --dry-run"))
-                .contains(": 2\n", ":job:1\n")
-                .doesNotContain("incomplete"));
+        eventually(
+                "the statements",
+                () -> assertThat(heliograph(acceptData(3) + " --dry-run"))
+                        .contains(": 2\n", ":job:1\n")
+                        .doesNotContain("incomplete"));
 
         String withoutAck = "select variable_value from performance_schema.global_status"
                 + " where variable_name = 'Rpl_semi_sync_source_no_tx'";

@@ -68,9 +68,10 @@ class MySqlReleasesIT {
                             .toString())
                     .contains("grant system_user on");
             servers.get(0).run("grant system_user on *.* to " + ADMIN);
-            await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
-                            CLUSTER, Map.of("autoFailover", true))
-                    .orThrow());
+            await("automatic failover")
+                    .atMost(SOON)
+                    .untilAsserted(() ->
+                            node.patch(CLUSTER, Map.of("autoFailover", true)).orThrow());
             for (MySqlServer replica : servers.subList(1, 3)) {
                 assertThat(replica.query("select concat(@@replica_net_timeout, ' ', heartbeat_interval)"
                                 + " from performance_schema.replication_connection_configuration"))
@@ -134,9 +135,10 @@ class MySqlReleasesIT {
                 WritingApplication application = WritingApplication.start(
                         servers.stream().map(MySqlServer::jdbcUrl).toList())) {
             HeliographNode node = group.awaitLeader();
-            await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
-                            CLUSTER, Map.of("autoFailover", true))
-                    .orThrow());
+            await("automatic failover")
+                    .atMost(SOON)
+                    .untilAsserted(() ->
+                            node.patch(CLUSTER, Map.of("autoFailover", true)).orThrow());
             upgrade(group, application, servers.get(1));
             assertThat(topology(node).at("/readiness/candidate").asText())
                     .isEqualTo(servers.get(2).address());
@@ -247,12 +249,15 @@ class MySqlReleasesIT {
                     }
                 })
                 .start();
-        await("the partial transaction").atMost(SOON).until(() -> relays.stream()
-                .allMatch(TcpRelay::hasCut));
+        await("the partial transaction")
+                .atMost(SOON)
+                .until(() -> relays.stream().allMatch(TcpRelay::hasCut));
         for (MySqlServer replica : List.of(servers.get(0), servers.get(2))) {
-            await("the applier").atMost(SOON).until(() -> !replica.query(
-                            "select trx_id from information_schema.innodb_trx where trx_rows_modified > 10")
-                    .isEmpty());
+            await("the applier")
+                    .atMost(SOON)
+                    .until(() -> !replica.query(
+                                    "select trx_id from information_schema.innodb_trx where trx_rows_modified > 10")
+                            .isEmpty());
         }
         master.stop();
         relays.forEach(TcpRelay::close);
@@ -286,9 +291,11 @@ class MySqlReleasesIT {
                 "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process, reload on *.* to "
                         + ADMIN);
         for (MySqlServer each : servers) {
-            await("the users").atMost(SOON).until(() -> each.query(
-                            "select process_priv from mysql.user where user = '" + MariaDbReplicas.ADMIN + "'")
-                    .equals("Y"));
+            await("the users")
+                    .atMost(SOON)
+                    .until(() -> each.query(
+                                    "select process_priv from mysql.user where user = '" + MariaDbReplicas.ADMIN + "'")
+                            .equals("Y"));
         }
     }
 

@@ -48,10 +48,14 @@ class MySqlReparentIT {
     }
 
     private static void awaitReparentDone(HeliographGroup group) {
-        await("the reparent to complete").atMost(SOON).untilAsserted(() -> assertThat(
-                        topology(group).path("lastOperation").path("phase").asText())
-                .as(() -> topology(group).toString())
-                .isEqualTo("done"));
+        await("the reparent to complete")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology(group)
+                                .path("lastOperation")
+                                .path("phase")
+                                .asText())
+                        .as(() -> topology(group).toString())
+                        .isEqualTo("done"));
     }
 
     /** Runs one switchover for each of its statements, and kills the leader after that statement. */
@@ -164,11 +168,13 @@ class MySqlReparentIT {
                 try (WritingApplication application = WritingApplication.start(
                         all.stream().map(MySqlServer::jdbcUrl).toList())) {
                     application.awaitWrites(50);
-                    await("the new privileges on the replicas").atMost(SOON).untilAsserted(() -> assertThat(
-                                    switchover(group, Map.of("candidate", two.address(), "dryRun", true))
-                                            .body()
-                                            .path("blockers"))
-                            .isEmpty());
+                    await("the new privileges on the replicas")
+                            .atMost(SOON)
+                            .untilAsserted(() -> assertThat(
+                                            switchover(group, Map.of("candidate", two.address(), "dryRun", true))
+                                                    .body()
+                                                    .path("blockers"))
+                                    .isEmpty());
                     switchover(group, Map.of("candidate", two.address())).orThrow();
                     awaitReparentDone(group);
                     killLeaders(group, all, application);
@@ -188,9 +194,10 @@ class MySqlReparentIT {
                     assertThat(master).isNotEqualTo(old.address());
                     awaitReparentDone(group);
                     old.startWithoutWaiting(); // writable
-                    await("the end of the rejoin").atMost(SOON).until(() -> topology(group)
-                            .at("/monitoring/rejoining")
-                            .isEmpty());
+                    await("the end of the rejoin")
+                            .atMost(SOON)
+                            .until(() ->
+                                    topology(group).at("/monitoring/rejoining").isEmpty());
                     assertThat(isReadOnly(old)).isTrue();
                 }
             }

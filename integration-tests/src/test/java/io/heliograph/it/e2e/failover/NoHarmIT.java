@@ -262,9 +262,7 @@ class NoHarmIT {
 
     /** It creates the file {@code hook.NAME}, and succeeds once there is a {@code hook.NAME.passes}. */
     private Path hook() throws IOException {
-        Path hook = Files.writeString(
-                directory.resolve("hook"),
-                """
+        Path hook = Files.writeString(directory.resolve("hook"), """
                 #!/bin/sh
                 touch "$0.$HELIOGRAPH_HOOK"
                 while [ -e "$0" ] && [ ! -e "$0.$HELIOGRAPH_HOOK.passes" ]; do sleep 0.1; done
@@ -299,9 +297,10 @@ class NoHarmIT {
             eventually(() -> assertThat(servers.replicaStatus(replica, "Replica_IO_Running"))
                     .isEqualTo("Yes"));
         }
-        await("readiness").during(Duration.ofSeconds(3)).atMost(SOON).until(() -> topology("orders")
-                .at("/readiness/ready")
-                .asBoolean());
+        await("readiness")
+                .during(Duration.ofSeconds(3))
+                .atMost(SOON)
+                .until(() -> topology("orders").at("/readiness/ready").asBoolean());
 
         Files.writeString(hosts, "");
         servers.kill(1);

@@ -66,8 +66,10 @@ abstract class ProtectionContract {
                 .orThrow();
         application = WritingApplication.start(servers.jdbcUrls());
         for (int replica : List.of(2, 3)) {
-            eventually("the table", () -> assertThat(servers.query(replica, "show tables like 'numbers'"))
-                    .isNotEmpty());
+            eventually(
+                    "the table",
+                    () -> assertThat(servers.query(replica, "show tables like 'numbers'"))
+                            .isNotEmpty());
         }
         long begin = System.nanoTime();
 
@@ -93,8 +95,9 @@ abstract class ProtectionContract {
         int first = expectAnySuccessor("first failover");
         awaitProtectionBy(otherThan(first));
         assertThat(numbers("/monitoring/rejoining")).containsExactly(1);
-        eventually("the dead server before the cooldown", () -> assertThat(conditions())
-                .containsExactly("dead-replica", "failover-unavailable"));
+        eventually(
+                "the dead server before the cooldown",
+                () -> assertThat(conditions()).containsExactly("dead-replica", "failover-unavailable"));
         assertThat(topology().at("/problems/0/remedy/step").asText()).startsWith("Start " + servers.address(1));
         assertThat(topology().at("/problems/1/remedy/command").asText()).isEqualTo("heliograph acknowledge orders");
 
@@ -131,8 +134,9 @@ abstract class ProtectionContract {
         });
         int replica = otherThan(expectAnySuccessor("failover of an isolated master"));
         servers.network(1).heal();
-        eventually("the divergence", () -> assertThat(numbers("/lastOperation/errantServers"))
-                .containsExactly(1));
+        eventually(
+                "the divergence",
+                () -> assertThat(numbers("/lastOperation/errantServers")).containsExactly(1));
         assertThat(isAcknowledged).succeedsWithin(SOON).isEqualTo(false);
         assertThat(servers.query(1, "select @@global.read_only")).isEqualTo("1");
         assertThat(node.post(CLUSTER + "/rejoin", Map.of("server", servers.address(1)))
@@ -177,9 +181,10 @@ abstract class ProtectionContract {
         servers.kill(2);
         awaitBlockedCommit(master());
         int written = application.acknowledged().size();
-        always("blocked writes", FIVE_SECONDS.plus(SEVERAL_ROUNDS), () -> assertThat(
-                        application.acknowledged().size())
-                .isEqualTo(written));
+        always(
+                "blocked writes",
+                FIVE_SECONDS.plus(SEVERAL_ROUNDS),
+                () -> assertThat(application.acknowledged().size()).isEqualTo(written));
         servers.startAgain(2);
         Duration resumed = timeToNextWrite();
         report("strict: writes resume, from the replica's return", resumed);
@@ -209,8 +214,10 @@ abstract class ProtectionContract {
                         return true;
                     }))
                     .start();
-            always("the condition", Duration.ofSeconds(2), () -> assertThat(conditions())
-                    .contains("writes-blocked"));
+            always(
+                    "the condition",
+                    Duration.ofSeconds(2),
+                    () -> assertThat(conditions()).contains("writes-blocked"));
         }
     }
 
@@ -231,11 +238,14 @@ abstract class ProtectionContract {
 
         servers.silence(3);
         String declaration = "unsafe declare-stopped orders " + servers.address(3);
-        eventually("the command", () -> assertThat(
-                        topology().at("/readiness/blockers").findValuesAsText("command"))
-                .contains("heliograph " + declaration));
-        always("the member", SEVERAL_ROUNDS, () -> assertThat(numbers("/monitoring/semiSyncSet"))
-                .contains(3));
+        eventually(
+                "the command",
+                () -> assertThat(topology().at("/readiness/blockers").findValuesAsText("command"))
+                        .contains("heliograph " + declaration));
+        always(
+                "the member",
+                SEVERAL_ROUNDS,
+                () -> assertThat(numbers("/monitoring/semiSyncSet")).contains(3));
         heliograph(declaration + " --yes");
         awaitProtectionBy(2);
         awaitCandidates(2);
@@ -278,8 +288,11 @@ abstract class ProtectionContract {
         assertThat(conditions()).contains("purged-transactions");
         assertThat(topology().at("/lastOperation/timeline").toString())
                 .doesNotContain(servers.address(3) + " replicates from");
-        always("its source", SEVERAL_ROUNDS, () -> assertThat("127.0.0.1:" + servers.replicaStatus(3, "Source_Port"))
-                .isEqualTo(servers.address(1)));
+        always(
+                "its source",
+                SEVERAL_ROUNDS,
+                () -> assertThat("127.0.0.1:" + servers.replicaStatus(3, "Source_Port"))
+                        .isEqualTo(servers.address(1)));
         servers.run(3, "start replica sql_thread");
         awaitProtectionBy(1, 3);
         application.stop();
@@ -304,9 +317,11 @@ abstract class ProtectionContract {
 
         servers.run(1, rename.formatted("%", "192.0.2.%"));
 
-        await("the warning").atMost(SOON.plusMinutes(1)).untilAsserted(() -> assertThat(
-                        topology().at("/readiness/warnings").toString())
-                .contains(servers.address(3) + " could not replicate", "would commit alone"));
+        await("the warning")
+                .atMost(SOON.plusMinutes(1))
+                .untilAsserted(
+                        () -> assertThat(topology().at("/readiness/warnings").toString())
+                                .contains(servers.address(3) + " could not replicate", "would commit alone"));
         assertThat(conditions()).containsExactly("failover-unavailable");
         servers.run(1, rename.formatted("192.0.2.%", "127.0.0.%"));
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
@@ -370,8 +385,10 @@ abstract class ProtectionContract {
     /** For the only replica, whose ACKs the master's commits wait for. Starts it again at the end. */
     private void stopReplicationAndExpectItToStay(int replica) throws SQLException {
         servers.run(replica, "stop replica");
-        always("stopped threads", SEVERAL_ROUNDS, () -> assertThat(threads(replica))
-                .isEqualTo("No No"));
+        always(
+                "stopped threads",
+                SEVERAL_ROUNDS,
+                () -> assertThat(threads(replica)).isEqualTo("No No"));
         application.awaitWrites(20);
         assertThat(threads(replica)).isEqualTo("No No");
         servers.run(replica, "start replica");
@@ -389,16 +406,20 @@ abstract class ProtectionContract {
         servers.run(1, "grant replication slave on *.* to " + MariaDbReplicas.ADMIN);
         servers.run(1, "create table notes (note longtext) comment 'x' /* " + "x".repeat(300_000) + " */");
         for (int replica : List.of(2, 3)) {
-            eventually("the table", () -> assertThat(servers.query(replica, "show tables like 'notes'"))
-                    .isNotEmpty());
+            eventually(
+                    "the table",
+                    () -> assertThat(servers.query(replica, "show tables like 'notes'"))
+                            .isNotEmpty());
         }
         for (int server : List.of(1, 2, 3)) {
             servers.run(server, "flush privileges");
         }
         awaitCandidates();
-        eventually("the advice", () -> assertThat(topology().path("problems").toString())
-                .contains(acceptData(2), acceptData(3))
-                .doesNotContain("0-2:1-"));
+        eventually(
+                "the advice",
+                () -> assertThat(topology().path("problems").toString())
+                        .contains(acceptData(2), acceptData(3))
+                        .doesNotContain("0-2:1-"));
         String outdated = commandIn(heliograph(acceptData(3) + " --dry-run"));
         heliograph("pause orders --for 1h");
         servers.run(
@@ -527,8 +548,9 @@ abstract class ProtectionContract {
     private Duration timeToNextWrite() {
         long begin = System.nanoTime();
         int written = application.acknowledged().size();
-        eventually("the next write", () -> assertThat(application.acknowledged().size())
-                .isGreaterThan(written));
+        eventually(
+                "the next write",
+                () -> assertThat(application.acknowledged().size()).isGreaterThan(written));
         return since(begin);
     }
 

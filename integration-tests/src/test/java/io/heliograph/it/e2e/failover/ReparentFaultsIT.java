@@ -113,8 +113,9 @@ class ReparentFaultsIT extends ReparentFixture {
         replicateSemiSynchronously();
         try (WritingApplication application = application()) {
             application.awaitWrites(50);
-            await("the table").atMost(SOON).until(() -> query(3, "show tables like 'numbers'")
-                    .equals("numbers"));
+            await("the table")
+                    .atMost(SOON)
+                    .until(() -> query(3, "show tables like 'numbers'").equals("numbers"));
             databases.run(2, "stop slave io_thread");
             try (Connection busy = connect(3);
                     Statement lock = busy.createStatement()) {
@@ -162,8 +163,9 @@ class ReparentFaultsIT extends ReparentFixture {
         }
         try (WritingApplication application = application()) {
             application.awaitWrites(50);
-            await("the replica").atMost(SOON).untilAsserted(() -> assertThat(switchoverBlockers(2))
-                    .isEqualTo("[]"));
+            await("the replica")
+                    .atMost(SOON)
+                    .untilAsserted(() -> assertThat(switchoverBlockers(2)).isEqualTo("[]"));
             HeliographNode leader = group.awaitLeader();
             CompletableFuture<JsonResponse> running =
                     CompletableFuture.supplyAsync(() -> switchover(Map.of("candidate", address(2))));
@@ -171,10 +173,11 @@ class ReparentFaultsIT extends ReparentFixture {
             databases.server(2).stop();
             running.join();
 
-            await("a new master").atMost(SOON).untilAsserted(() -> assertThat(
-                            failover(Map.of()).status())
-                    .as(() -> failoverBlockers())
-                    .isEqualTo(200));
+            await("a new master")
+                    .atMost(SOON)
+                    .untilAsserted(() -> assertThat(failover(Map.of()).status())
+                            .as(() -> failoverBlockers())
+                            .isEqualTo(200));
 
             application.awaitWrites(20);
         }
@@ -197,9 +200,11 @@ class ReparentFaultsIT extends ReparentFixture {
                     throw new IllegalStateException(e);
                 }
             });
-            await("the statement").atMost(SOON).until(() -> query(
-                            1, "select count(*) from information_schema.processlist where state = 'User lock'")
-                    .equals("1"));
+            await("the statement")
+                    .atMost(SOON)
+                    .until(() -> query(
+                                    1, "select count(*) from information_schema.processlist where state = 'User lock'")
+                            .equals("1"));
             HeliographNode leader = group.awaitLeader();
             CompletableFuture<JsonResponse> first =
                     CompletableFuture.supplyAsync(() -> switchover(Map.of("candidate", address(2))));
@@ -230,8 +235,9 @@ class ReparentFaultsIT extends ReparentFixture {
     @Test
     void when_a_server_cannot_take_part_then_a_blocker_gives_the_reason() throws Exception {
         databases.run(1, "create table first (i int)");
-        await("the replica").atMost(SOON).untilAsserted(() -> assertThat(switchoverBlockers(2))
-                .isEqualTo("[]"));
+        await("the replica")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(switchoverBlockers(2)).isEqualTo("[]"));
 
         databases.run(
                 1,
@@ -275,8 +281,9 @@ class ReparentFaultsIT extends ReparentFixture {
 
         databases.run(2, "create table own (i int)");
         databases.run(1, "create table later (i int)");
-        await("the later write").atMost(SOON).until(() -> query(2, "show tables like 'later'")
-                .equals("later"));
+        await("the later write")
+                .atMost(SOON)
+                .until(() -> query(2, "show tables like 'later'").equals("later"));
         awaitBlocker(address(2) + " may have errant transactions");
         databases.run(2, "stop slave sql_thread");
         awaitBlocker(address(2) + " does not replicate");
@@ -305,15 +312,18 @@ class ReparentFaultsIT extends ReparentFixture {
 
     private void awaitTableOnReplicas(String table) {
         for (int replica : List.of(2, 3)) {
-            await(table).atMost(SOON).until(() -> query(replica, "show tables like '" + table + "'")
-                    .equals(table));
+            await(table)
+                    .atMost(SOON)
+                    .until(() ->
+                            query(replica, "show tables like '" + table + "'").equals(table));
         }
     }
 
     /** Waits for a blocker of a switchover to server 2: a replica connects and applies writes asynchronously. */
     private void awaitBlocker(String... texts) {
-        await().atMost(SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(switchoverBlockers(2))
-                .contains(texts));
+        await().atMost(SOON)
+                .pollDelay(Duration.ZERO)
+                .untilAsserted(() -> assertThat(switchoverBlockers(2)).contains(texts));
     }
 
     /** For example a new node without the section {@code topology}. */

@@ -67,8 +67,10 @@ class ReparentIT extends ReparentFixture {
             application.stop();
             for (int i = 1; i <= 3; i++) {
                 int server = i;
-                await("all rows on " + i).atMost(SOON).untilAsserted(() -> assertThat(application.missingOn(server - 1))
-                        .isEmpty());
+                await("all rows on " + i)
+                        .atMost(SOON)
+                        .untilAsserted(() ->
+                                assertThat(application.missingOn(server - 1)).isEmpty());
             }
         }
     }
@@ -76,9 +78,7 @@ class ReparentIT extends ReparentFixture {
     /** A group of one node stands in for the shared one, which has no hooks. */
     @Test
     void when_hooks_fail_then_the_shown_commands_complete_a_switchover_and_a_failover() throws Exception {
-        Path hook = Files.writeString(
-                directory.resolve("hook"),
-                """
+        Path hook = Files.writeString(directory.resolve("hook"), """
                 #!/bin/sh
                 cd "$(dirname "$0")"
                 echo $HELIOGRAPH_KIND $HELIOGRAPH_HOOK $HELIOGRAPH_NEW_MASTER_HOST:$HELIOGRAPH_NEW_MASTER_PORT >> runs
@@ -110,27 +110,29 @@ class ReparentIT extends ReparentFixture {
             databases.server(2).stop();
             Thread failover = new Thread(() -> failover(Map.of("candidate", address(3))));
             failover.start();
-            await().atMost(SOON).until(() -> topology()
-                    .at("/problems/0/remedy/lastResort/command")
-                    .asText()
-                    .endsWith("--force"));
+            await().atMost(SOON)
+                    .until(() -> topology()
+                            .at("/problems/0/remedy/lastResort/command")
+                            .asText()
+                            .endsWith("--force"));
             assertThat(query(3, "select @@read_only + 0")).isEqualTo("1");
             runInShell(topology().at("/problems/0/remedy/lastResort/command").asText() + " --yes");
             failover.join();
             assertThat(query(3, "select @@read_only + 0")).isEqualTo("0");
 
-            await().atMost(SOON).untilAsserted(() -> assertThat(Files.readAllLines(directory.resolve("runs")).stream()
-                            .distinct())
-                    .containsExactly(
-                            "switchover pre-failover " + address(2),
-                            "switchover post-promote " + address(1),
-                            "switchover pre-promote " + address(2),
-                            "switchover post-promote " + address(2),
-                            "manual-failover pre-failover " + address(3),
-                            "manual-failover pre-promote " + address(3),
-                            "forced-failover pre-failover " + address(3),
-                            "forced-failover pre-promote " + address(3),
-                            "forced-failover post-promote " + address(3)));
+            await().atMost(SOON)
+                    .untilAsserted(() -> assertThat(Files.readAllLines(directory.resolve("runs")).stream()
+                                    .distinct())
+                            .containsExactly(
+                                    "switchover pre-failover " + address(2),
+                                    "switchover post-promote " + address(1),
+                                    "switchover pre-promote " + address(2),
+                                    "switchover post-promote " + address(2),
+                                    "manual-failover pre-failover " + address(3),
+                                    "manual-failover pre-promote " + address(3),
+                                    "forced-failover pre-failover " + address(3),
+                                    "forced-failover pre-promote " + address(3),
+                                    "forced-failover post-promote " + address(3)));
         }
     }
 
@@ -243,8 +245,9 @@ class ReparentIT extends ReparentFixture {
             assertThat(query(1, "select @@read_only + 0")).isEqualTo("1");
             // an unacknowledged write is an errant transaction, which prevents the rejoin
             if (topology().path("lastOperation").path("errantServers").isEmpty()) {
-                await("the former master").atMost(SOON).untilAsserted(() -> assertThat(application.rowsOf(0))
-                        .isEqualTo(application.rowsOf(next - 1)));
+                await("the former master")
+                        .atMost(SOON)
+                        .untilAsserted(() -> assertThat(application.rowsOf(0)).isEqualTo(application.rowsOf(next - 1)));
             }
         }
     }
@@ -266,19 +269,24 @@ class ReparentIT extends ReparentFixture {
         await("the delay").atMost(SOON).until(() -> topology().toString().contains("has been dead for 300 s"));
         databases.server(1).startWithoutWaiting();
 
-        await("the restarted master").atMost(SOON).ignoreExceptions().untilAsserted(() -> assertThat(query(1, waits))
-                .isEqualTo("0 1 3000"));
+        await("the restarted master")
+                .atMost(SOON)
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(query(1, waits)).isEqualTo("0 1 3000"));
         awaitReparentDone(group.awaitLeader());
         runInShell("heliograph cluster configure orders --failover-delay default");
         awaitReady(2);
         databases.server(1).stop();
 
-        await("the new master").atMost(SOON).untilAsserted(() -> assertThat(query(2, waits))
-                .isEqualTo("0 1 3000"));
-        await("its semi-sync replica").atMost(SOON).until(() -> query(
-                        2,
-                        "select variable_value from information_schema.global_status where variable_name = 'RPL_SEMI_SYNC_MASTER_CLIENTS'")
-                .equals("1"));
+        await("the new master")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(query(2, waits)).isEqualTo("0 1 3000"));
+        await("its semi-sync replica")
+                .atMost(SOON)
+                .until(() -> query(
+                                2,
+                                "select variable_value from information_schema.global_status where variable_name = 'RPL_SEMI_SYNC_MASTER_CLIENTS'")
+                        .equals("1"));
         assertThat(topology().path("lastOperation").toString()).contains("of writes are lost");
     }
 
@@ -299,10 +307,11 @@ class ReparentIT extends ReparentFixture {
 
             databases.server(1).stop();
 
-            await("the new master").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(
-                            topology().path("master").asText())
-                    .as(() -> group.awaitLeader().lastLines())
-                    .isEqualTo(address(2)));
+            await("the new master")
+                    .atMost(Patience.seconds(40))
+                    .untilAsserted(() -> assertThat(topology().path("master").asText())
+                            .as(() -> group.awaitLeader().lastLines())
+                            .isEqualTo(address(2)));
             application.awaitWrites(50);
             application.stop();
             System.out.printf("MariaDB: no writes for %s ms around an automatic failover%n", application.pauses());
@@ -345,9 +354,11 @@ class ReparentIT extends ReparentFixture {
         awaitHealthy();
 
         databases.server(1).stop();
-        await("the failover").atMost(Patience.seconds(40)).untilAsserted(() -> assertThat(master())
-                .as(() -> topology() + group.awaitLeader().lastLines())
-                .isNotEqualTo(1));
+        await("the failover")
+                .atMost(Patience.seconds(40))
+                .untilAsserted(() -> assertThat(master())
+                        .as(() -> topology() + group.awaitLeader().lastLines())
+                        .isNotEqualTo(1));
         MasterChanges.assertRecorded(group, "failover", address(master()));
         Map<String, Object> afterFailover = publishedState();
         assertThat(topology().at("/monitoring/cooldownUntil").isTextual())
@@ -361,8 +372,10 @@ class ReparentIT extends ReparentFixture {
         awaitReparentDone(group.awaitLeader());
         String replicating =
                 "select variable_value from information_schema.global_status where variable_name = 'SLAVE_RUNNING'";
-        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(1, replicating)
-                .equals("ON"));
+        await("the rejoin")
+                .atMost(SOON)
+                .ignoreExceptions()
+                .until(() -> query(1, replicating).equals("ON"));
         setUp.forEach(this::runInShell);
         assertThat(publishedState()).as("after the old master has rejoined").isEqualTo(afterFailover);
 
@@ -457,8 +470,9 @@ class ReparentIT extends ReparentFixture {
 
         databases.run(1, "set global rpl_semi_sync_master_enabled = 0");
 
-        await("the marker").atMost(SOON).until(() -> !query(1, "select @@global.gtid_binlog_pos")
-                .equals(before));
+        await("the marker")
+                .atMost(SOON)
+                .until(() -> !query(1, "select @@global.gtid_binlog_pos").equals(before));
         assertThat(query(1, "select @@global.rpl_semi_sync_master_enabled + 0")).isEqualTo("1");
         await("the protection").atMost(SOON).until(this::isProtected);
         awaitHealthy();
@@ -469,10 +483,11 @@ class ReparentIT extends ReparentFixture {
     }
 
     private void awaitHealthy() {
-        await("no problem").atMost(SOON).untilAsserted(() -> assertThat(
-                        headline().path("severity").asText())
-                .as(() -> headline() + " " + topology())
-                .isEqualTo("ok"));
+        await("no problem")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(headline().path("severity").asText())
+                        .as(() -> headline() + " " + topology())
+                        .isEqualTo("ok"));
     }
 
     private void awaitSuggestedCommand(String condition, String expected) {

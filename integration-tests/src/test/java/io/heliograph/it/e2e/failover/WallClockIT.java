@@ -51,11 +51,19 @@ class WallClockIT {
                     List.of(databases.server(1).address(), databases.server(2).address());
             node.put(CLUSTER, Map.of("master", servers.get(0), "servers", servers))
                     .orThrow();
-            await("automatic failover").atMost(SOON).untilAsserted(() -> assertThat(node.patch(
-                                    CLUSTER,
-                                    Map.of("autoFailover", true, "maxDataLoss", "3s", "acceptUnboundedLoss", true))
-                            .status())
-                    .isEqualTo(200));
+            await("automatic failover")
+                    .atMost(SOON)
+                    .untilAsserted(() -> assertThat(node.patch(
+                                            CLUSTER,
+                                            Map.of(
+                                                    "autoFailover",
+                                                    true,
+                                                    "maxDataLoss",
+                                                    "3s",
+                                                    "acceptUnboundedLoss",
+                                                    true))
+                                    .status())
+                            .isEqualTo(200));
             await("readiness")
                     .atMost(SOON)
                     .until(() ->

@@ -51,7 +51,7 @@ class AvailabilityIT {
 
     private static JsonResponse write(HeliographNode node, String value) {
         // a key for each writer: of two racing writes to one key, the delayed one is rightly refused
-        return node.put("/v1/kv/availability-" + Thread.currentThread().getId(), Map.of("value", value));
+        return node.put("/v1/kv/availability-" + Thread.currentThread().threadId(), Map.of("value", value));
     }
 
     private static Duration since(long started) {

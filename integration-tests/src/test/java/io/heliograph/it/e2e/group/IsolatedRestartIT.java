@@ -85,11 +85,12 @@ class IsolatedRestartIT {
 
     private static void awaitEverywhere(NodeWithAllStores stores, String master, long revision) {
         for (TestStore store : stores.stores().values()) {
-            await(store.name()).atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
-                            store.entries(HEAD).get(HEAD))
-                    .isNotNull()
-                    .extracting(Stored::value, Stored::flags)
-                    .containsExactly(master, revision));
+            await(store.name())
+                    .atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(store.entries(HEAD).get(HEAD))
+                            .isNotNull()
+                            .extracting(Stored::value, Stored::flags)
+                            .containsExactly(master, revision));
         }
     }
 }

@@ -74,9 +74,12 @@ class MachineIT {
             node.publish("shop", "127.0.0.32:3306").orThrow();
 
             reader.close();
-            await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
-                            node.get("/v1/status").orThrow().path("problems").findValuesAsText("name"))
-                    .contains("audit-lines-lost"));
+            await().atMost(Patience.seconds(20))
+                    .untilAsserted(() -> assertThat(node.get("/v1/status")
+                                    .orThrow()
+                                    .path("problems")
+                                    .findValuesAsText("name"))
+                            .contains("audit-lines-lost"));
         }
     }
 }

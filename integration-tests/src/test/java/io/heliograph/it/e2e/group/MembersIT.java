@@ -98,20 +98,22 @@ class MembersIT {
                 await().atMost(DataCentres.SOON).until(() -> voters(leader).contains("dc4"));
                 dead.kill9();
                 run(leader, "member", "remove", dead.id());
-                await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(voters(fourth))
-                        .doesNotContain(dead.id())
-                        .hasSize(3));
+                await().atMost(DataCentres.SOON)
+                        .untilAsserted(() -> assertThat(voters(fourth))
+                                .doesNotContain(dead.id())
+                                .hasSize(3));
                 int before = writer.acknowledged.get();
                 await().atMost(DataCentres.SOON).until(() -> writer.acknowledged.get() > before + 20);
 
                 assertThat(writer.failures).isEmpty();
             }
             dead.start();
-            await().atMost(DataCentres.SOON).until(() -> dead.get("/v1/node")
-                    .body()
-                    .path("standing")
-                    .asText()
-                    .equals("removed"));
+            await().atMost(DataCentres.SOON)
+                    .until(() -> dead.get("/v1/node")
+                            .body()
+                            .path("standing")
+                            .asText()
+                            .equals("removed"));
             assertThat(dead.put("/v1/kv/x", Map.of("value", "y"))
                             .body()
                             .path("detail")
@@ -201,12 +203,13 @@ class MembersIT {
                     .until(() -> lost.get(0).get("/v1/clusters/fresh").status() == 200);
             // the other node restarts with its old data, and must detect that its group was superseded
             lost.get(1).start();
-            await().atMost(DataCentres.SOON).until(() -> lost.get(1)
-                    .get("/v1/node")
-                    .body()
-                    .path("standing")
-                    .asText()
-                    .equals("superseded"));
+            await().atMost(DataCentres.SOON)
+                    .until(() -> lost.get(1)
+                            .get("/v1/node")
+                            .body()
+                            .path("standing")
+                            .asText()
+                            .equals("superseded"));
             assertThat(lost.get(1).log()).doesNotContain("each has writes");
             lost.get(1).terminate();
             lost.get(1).wipeData();

@@ -39,8 +39,9 @@ class RebuiltGroupIT {
                         .orThrow();
             }
             node.put("/v1/clusters/rebuilt", Map.of("master", master)).orThrow();
-            await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(consul.list("mysql/master/rebuilt"))
-                    .containsEntry("mysql/master/rebuilt", master));
+            await().atMost(DataCentres.SOON)
+                    .untilAsserted(() -> assertThat(consul.list("mysql/master/rebuilt"))
+                            .containsEntry("mysql/master/rebuilt", master));
         }
     }
 

@@ -7,8 +7,7 @@ import java.nio.charset.StandardCharsets;
 
 /** The REST API of a Patroni primary, whose tags imitate the fields that the hook reads. */
 final class FakePatroni implements AutoCloseable {
-    private static final String TAGS =
-            """
+    private static final String TAGS = """
             "tags": {"role": "reports", "timeline": 99, "note": "}, \\"role\\": \\"x", "port": 1, \
             "nested": [{"database_system_identifier": "1"}]}""";
 

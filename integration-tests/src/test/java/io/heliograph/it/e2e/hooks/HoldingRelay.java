@@ -75,8 +75,9 @@ final class HoldingRelay implements AutoCloseable {
             HttpResponse<byte[]> response = client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())
                     .join();
             if (!isHeld) {
-                response.headers().allValues("Set-Cookie").forEach(cookie -> exchange.getResponseHeaders()
-                        .add("Set-Cookie", cookie));
+                response.headers()
+                        .allValues("Set-Cookie")
+                        .forEach(cookie -> exchange.getResponseHeaders().add("Set-Cookie", cookie));
                 exchange.sendResponseHeaders(response.statusCode(), response.body().length);
                 exchange.getResponseBody().write(response.body());
             }

@@ -312,9 +312,7 @@ class HooksIT {
     void when_the_first_node_accepts_then_the_hook_needs_one_curl_and_one_connection(@TempDir Path programs)
             throws Exception {
         Path trace = programs.resolve("trace");
-        install(
-                programs.resolve("curl"),
-                """
+        install(programs.resolve("curl"), """
                 for argument; do
                   shift
                   [ "$previous" = --max-time ] && set -- "$@" 60 || set -- "$@" "$argument"
@@ -322,8 +320,7 @@ class HooksIT {
                 done
                 echo started >>%1$s
                 exec /usr/bin/curl "$@" --verbose 2>>%1$s
-                """
-                        .formatted(trace));
+                """.formatted(trace));
         Map<String, String> environment =
                 through(List.of(URI.create(group.awaitLeader().httpUri() + "/")));
         environment.put("PATH", programs + ":/usr/bin:/bin");

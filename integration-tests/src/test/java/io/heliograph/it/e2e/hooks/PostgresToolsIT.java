@@ -284,8 +284,7 @@ class PostgresToolsIT {
     }
 
     private ProcessHost patroni(Server server, EtcdServer etcd) throws IOException {
-        String settings =
-                """
+        String settings = """
                   listen: %2$s
                   connect_address: %2$s
                   data_dir: %3$s/%1$s
@@ -304,14 +303,13 @@ class PostgresToolsIT {
                 bootstrap:
                   dcs: {loop_wait: 1}
                   initdb: [no-sync]
-                """
-                        .formatted(
-                                server.name(),
-                                server.address(),
-                                postgres.home(),
-                                server.patroniPort(),
-                                URI.create(etcd.url()).getAuthority(),
-                                scope);
+                """.formatted(
+                        server.name(),
+                        server.address(),
+                        postgres.home(),
+                        server.patroniPort(),
+                        URI.create(etcd.url()).getAuthority(),
+                        scope);
         postgres.write(server.name() + ".yml", documented("postgresql:", server) + settings);
         ProcessHost process = new ProcessHost(
                 TestDirectory.create("patroni-" + server.name()),
@@ -342,15 +340,13 @@ class PostgresToolsIT {
     }
 
     private void configureRepmgr(Server server) throws IOException {
-        String settings =
-                """
+        String settings = """
                 node_id=%2$d
                 node_name='%1$s'
                 conninfo='host=127.0.0.1 port=%2$d user=postgres dbname=postgres'
                 data_directory='%3$s/%1$s'
                 pg_basebackup_options='--no-sync'
-                """
-                        .formatted(server.name(), server.port(), postgres.home());
+                """.formatted(server.name(), server.port(), postgres.home());
         postgres.write(server.name() + ".conf", settings + documented("event_notification_command", server));
     }
 

@@ -139,11 +139,13 @@ class DoctorIT {
                     .orThrow();
             pipe(generateSql(master), servers.server(1));
             pipe(generateSql(servers.server(2).address()), servers.server(2));
-            await("the accounts").atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
-                            checklist().path("checks"))
-                    .filteredOn(check -> !check.path("neededFor").asText().equals("auto-failover"))
-                    .filteredOn(check -> !check.path("message").asText().contains("add extra_port"))
-                    .allMatch(check -> check.path("state").asText().equals("ok")));
+            await("the accounts")
+                    .atMost(Patience.seconds(30))
+                    .untilAsserted(() -> assertThat(checklist().path("checks"))
+                            .filteredOn(
+                                    check -> !check.path("neededFor").asText().equals("auto-failover"))
+                            .filteredOn(check -> !check.path("message").asText().contains("add extra_port"))
+                            .allMatch(check -> check.path("state").asText().equals("ok")));
             String before = accounts(servers);
 
             servers.run(

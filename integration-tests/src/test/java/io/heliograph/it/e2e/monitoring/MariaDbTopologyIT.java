@@ -105,10 +105,11 @@ class MariaDbTopologyIT {
     }
 
     private void awaitCondition(String condition) {
-        await(condition).atMost(SOON).untilAsserted(() -> assertThat(
-                        topology().path("condition").asText())
-                .as(() -> topology().toString())
-                .isEqualTo(condition));
+        await(condition)
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology().path("condition").asText())
+                        .as(() -> topology().toString())
+                        .isEqualTo(condition));
     }
 
     private void awaitMaster(int number) {
@@ -194,10 +195,11 @@ class MariaDbTopologyIT {
     void when_servers_return_without_data_or_settings_then_they_are_not_published() throws Exception {
         run(1, "create table heliograph.t (a int)", "insert into heliograph.t values (1)");
         // a reported master is refused only for transactions that the nodes have seen
-        await("probes of the transactions").atMost(SOON).untilAsserted(() -> assertThat(
-                        topology().path("servers").findValuesAsText("position"))
-                .filteredOn(position -> position.endsWith(":1-2"))
-                .hasSize(3));
+        await("probes of the transactions")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology().path("servers").findValuesAsText("position"))
+                        .filteredOn(position -> position.endsWith(":1-2"))
+                        .hasSize(3));
         server(1).stop();
         server(3).stop();
         databases.replace(2);
@@ -356,11 +358,13 @@ class MariaDbTopologyIT {
         server(1).stop();
         await("empty keys").atMost(SOON).until(this::isBlank);
         assertThat(topology().path("master").asText()).isEqualTo(address(1));
-        await("empty keys in the store").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
-                        .get("/v1/kv?store=internal&prefix=mysql/master/orders/hostname")
-                        .body()
-                        .findValuesAsText("value"))
-                .containsExactly(""));
+        await("empty keys in the store")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(group.awaitLeader()
+                                .get("/v1/kv?store=internal&prefix=mysql/master/orders/hostname")
+                                .body()
+                                .findValuesAsText("value"))
+                        .containsExactly(""));
         assertThat(group.awaitLeader()
                         .get("/health/master/orders/" + address(1))
                         .status())

@@ -42,10 +42,11 @@ class MySqlTopologyIT {
     }
 
     private static void awaitField(HeliographGroup group, String field, String value) {
-        await(field + " " + value).atMost(SOON).untilAsserted(() -> assertThat(
-                        topology(group).path(field).asText())
-                .as(() -> topology(group).toString())
-                .isEqualTo(value));
+        await(field + " " + value)
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(topology(group).path(field).asText())
+                        .as(() -> topology(group).toString())
+                        .isEqualTo(value));
     }
 
     private static void awaitEligible(HeliographGroup group, int replicas) {
@@ -179,10 +180,12 @@ class MySqlTopologyIT {
                 awaitField(group, "condition", "none");
 
                 one.stop();
-                await("the elected primary").atMost(SOON.multipliedBy(2)).untilAsserted(() -> assertThat(
-                                topology(group).path("master").asText())
-                        .as(() -> topology(group).toString())
-                        .isIn(two.address(), three.address()));
+                await("the elected primary")
+                        .atMost(SOON.multipliedBy(2))
+                        .untilAsserted(
+                                () -> assertThat(topology(group).path("master").asText())
+                                        .as(() -> topology(group).toString())
+                                        .isIn(two.address(), three.address()));
                 String elected = topology(group).path("master").asText();
                 awaitField(group, "condition", "dead-replica");
 

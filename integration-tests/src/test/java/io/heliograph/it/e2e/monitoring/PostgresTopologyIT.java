@@ -78,12 +78,14 @@ class PostgresTopologyIT {
 
     private static void awaitReplicaList(HeliographGroup group, PostgresServer... replicas) {
         String list = Stream.of(replicas).map(PostgresServer::address).sorted().collect(Collectors.joining(","));
-        await("the replica list").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
-                        .get("/v1/kv/mysql/replicas/pg")
-                        .body()
-                        .path("value")
-                        .asText())
-                .isEqualTo(list));
+        await("the replica list")
+                .atMost(SOON)
+                .untilAsserted(() -> assertThat(group.awaitLeader()
+                                .get("/v1/kv/mysql/replicas/pg")
+                                .body()
+                                .path("value")
+                                .asText())
+                        .isEqualTo(list));
     }
 
     /** The result of dc1's last probe of a server. */
@@ -161,11 +163,12 @@ class PostgresTopologyIT {
                 assertThat(topology(group).toString()).contains("pg_read_all_stats");
                 run(one, "grant pg_read_all_stats to helio");
                 awaitField(group, "condition", "none");
-                await("eligible replicas").atMost(SOON).untilAsserted(() -> assertThat(
-                                topology(group).findValuesAsText("known"))
-                        .as(() -> topology(group).toString())
-                        .containsOnlyOnce("false")
-                        .hasSize(3));
+                await("eligible replicas")
+                        .atMost(SOON)
+                        .untilAsserted(() -> assertThat(topology(group).findValuesAsText("known"))
+                                .as(() -> topology(group).toString())
+                                .containsOnlyOnce("false")
+                                .hasSize(3));
 
                 group.awaitLeader()
                         .patch("/v1/clusters/pg", Map.of("publishReplicas", true))

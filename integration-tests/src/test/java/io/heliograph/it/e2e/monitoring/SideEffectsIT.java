@@ -103,8 +103,9 @@ class SideEffectsIT {
         servers.run(1, "create table ready (i int)");
         for (int server = 1; server <= count; server++) {
             int number = server;
-            await().atMost(SOON).until(() -> !servers.query(number, "show tables like 'ready'")
-                    .isEmpty());
+            await().atMost(SOON)
+                    .until(() ->
+                            !servers.query(number, "show tables like 'ready'").isEmpty());
             errorLogs.put(server, Path.of(servers.query(server, "select @@datadir"), "error.log"));
         }
     }

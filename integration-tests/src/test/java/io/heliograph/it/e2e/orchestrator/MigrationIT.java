@@ -81,9 +81,10 @@ class MigrationIT {
             databases.server(2).stop();
             await("the failover").atMost(SOON).until(() -> !master().equals(address(2)));
             int promoted = master().equals(address(1)) ? 1 : 3;
-            await("the promotion").atMost(SOON).until(() -> databases
-                    .query(promoted, "select @@read_only + 0")
-                    .equals("0"));
+            await("the promotion")
+                    .atMost(SOON)
+                    .until(() ->
+                            databases.query(promoted, "select @@read_only + 0").equals("0"));
 
             assertRollbackBlocksNoCommit(step("Roll back"), promoted);
         }
@@ -94,12 +95,14 @@ class MigrationIT {
     }
 
     private void assertRollbackBlocksNoCommit(String commands, int master) throws Exception {
-        await("the end of the failover").atMost(SOON).until(() -> group.awaitLeader()
-                .get("/v1/clusters/orders")
-                .orThrow()
-                .at("/lastOperation/phase")
-                .asText()
-                .equals("done"));
+        await("the end of the failover")
+                .atMost(SOON)
+                .until(() -> group.awaitLeader()
+                        .get("/v1/clusters/orders")
+                        .orThrow()
+                        .at("/lastOperation/phase")
+                        .asText()
+                        .equals("done"));
         follow("sed -i '/auto-failover: true$/d' clusters.yaml");
         follow("heliograph apply -f clusters.yaml");
         await("the warning").atMost(SOON).until(this::warnsOfSemiSync);
@@ -174,20 +177,18 @@ class MigrationIT {
 
     private CliResult shell(String commands) {
         MariaDbServer server = databases.server(1);
-        String script =
-                """
+        String script = """
                 set -eo pipefail
                 cd
                 orchestrator-client() { echo %s; }
                 mysql() { command %s --no-defaults --user=%s --password=%s "$@"; }
-                %s"""
-                        .formatted(
-                                orchestrator.master(),
-                                MariaDbServer.client(),
-                                server.user(),
-                                server.password(),
-                                commands.replace("/etc/orchestrator", "orchestrator")
-                                        .replace("http://orchestrator:3000", orchestrator.url()));
+                %s""".formatted(
+                        orchestrator.master(),
+                        MariaDbServer.client(),
+                        server.user(),
+                        server.password(),
+                        commands.replace("/etc/orchestrator", "orchestrator")
+                                .replace("http://orchestrator:3000", orchestrator.url()));
         return Distribution.run(
                 List.of("bash", "-c", script),
                 Map.of(

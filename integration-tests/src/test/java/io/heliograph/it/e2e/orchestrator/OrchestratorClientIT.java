@@ -29,8 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class OrchestratorClientIT {
 
-    private static final String ORDERS =
-            """
+    private static final String ORDERS = """
             mysql/master/orders:127.0.0.31:3306
             mysql/master/orders/hostname:127.0.0.31
             mysql/master/orders/port:3306

@@ -161,9 +161,11 @@ class PageActionsIT extends ReparentFixture {
             page.type("reason", "test");
             databases.server(1).stop();
             // only the clock tells when the failover delay is over
-            await().atMost(SOON).untilAsserted(() -> assertThat(
-                            node.delete("/v1/pause?dryRun=true").orThrow().toString())
-                    .contains("trigger"));
+            await().atMost(SOON)
+                    .untilAsserted(() -> assertThat(node.delete("/v1/pause?dryRun=true")
+                                    .orThrow()
+                                    .toString())
+                            .contains("trigger"));
             page.press("//dialog", "Resume");
             page.awaitText("#dialog-error", "nothing was changed");
             page.awaitText("[data-cluster=orders]", "dead-master", "blocked: paused");
@@ -250,10 +252,11 @@ class PageActionsIT extends ReparentFixture {
     }
 
     private void awaitBlockedApplier(int replica) {
-        await().atMost(SOON).until(() -> !query(
-                        replica,
-                        "select count(*) from information_schema.processlist where state like 'Waiting for table%'")
-                .equals("0"));
+        await().atMost(SOON)
+                .until(() -> !query(
+                                replica,
+                                "select count(*) from information_schema.processlist where state like 'Waiting for table%'")
+                        .equals("0"));
     }
 
     private static void blockApplier(Connection replica) throws SQLException {

@@ -104,12 +104,13 @@ class PageIT {
         page.awaitText("[data-cluster=orders] [data-centre=dc3]", "127.0.0.4");
         assertThat(page.text("main")).doesNotContain("Replicas", "Lag", "Automatic failover", "Pause all");
         page.awaitText("#live", "Live", " UTC");
-        await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(page.text("#headline"))
-                .contains(group.node("dc1")
-                        .get("/v1/status")
-                        .orThrow()
-                        .at("/headline/text")
-                        .asText()));
+        await().atMost(DataCentres.SOON)
+                .untilAsserted(() -> assertThat(page.text("#headline"))
+                        .contains(group.node("dc1")
+                                .get("/v1/status")
+                                .orThrow()
+                                .at("/headline/text")
+                                .asText()));
 
         page.press("orders");
         page.awaitText("main", "dc1 names 127.0.0.4", "mysql/master/orders/port");
@@ -265,9 +266,10 @@ class PageIT {
             node.put("/v1/clusters/later/declaration", Map.of()).orThrow();
             page.awaitText("#waiting", "1 cluster without a first master", "heliograph publish later MASTER");
 
-            IntStream.range(0, 1_000).parallel().forEach(i -> node.put(
-                            "/v1/clusters/many-" + i, Map.of("master", "127.0.0.50:" + (10_000 + i)))
-                    .orThrow());
+            IntStream.range(0, 1_000)
+                    .parallel()
+                    .forEach(i -> node.put("/v1/clusters/many-" + i, Map.of("master", "127.0.0.50:" + (10_000 + i)))
+                            .orThrow());
             page.awaitText("#pager", "1 to 100 of 1,000");
             assertThat(page.count("tbody tr")).isEqualTo(100);
             assertThat(page.text("thead")).isEqualTo("Cluster Master dc1 names");
@@ -332,8 +334,9 @@ class PageIT {
                                 .timeout(Duration.ofSeconds(5))
                                 .build(),
                         BodyHandlers.ofByteArray());
-                response.headers().firstValue("Content-Type").ifPresent(type -> exchange.getResponseHeaders()
-                        .set("Content-Type", type));
+                response.headers()
+                        .firstValue("Content-Type")
+                        .ifPresent(type -> exchange.getResponseHeaders().set("Content-Type", type));
                 exchange.sendResponseHeaders(
                         response.statusCode(), response.body().length == 0 ? -1 : response.body().length);
                 exchange.getResponseBody().write(response.body());
@@ -398,8 +401,7 @@ class PageIT {
 
     /** Whether the page enables this next step for a problem of eu-1. */
     private static boolean offers(String token, String kind) {
-        String script =
-                """
+        String script = """
                 const [token, kind] = arguments;
                 const base = document.querySelector('script[type=module]').src;
                 return Promise.all([

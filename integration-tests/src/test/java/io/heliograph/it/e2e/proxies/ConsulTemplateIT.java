@@ -68,9 +68,11 @@ class ConsulTemplateIT {
     private record Proxy(ConsulTemplate template, int orders, int users) {
 
         void awaitMaster(int port, GreetingServer master) {
-            eventually("the master behind the proxy", () -> assertThat(ProxyClient.masterAt(port))
-                    .as(template::lastLines)
-                    .contains(master.address()));
+            eventually(
+                    "the master behind the proxy",
+                    () -> assertThat(ProxyClient.masterAt(port))
+                            .as(template::lastLines)
+                            .contains(master.address()));
         }
     }
 
@@ -107,8 +109,11 @@ class ConsulTemplateIT {
 
         // a semi-sync failover
         configure(Map.of("autoFailover", true));
-        await("the protection").atMost(SOON).until(this::topology, topology -> topology.at("/monitoring/protected")
-                .asBoolean());
+        await("the protection")
+                .atMost(SOON)
+                .until(
+                        this::topology,
+                        topology -> topology.at("/monitoring/protected").asBoolean());
         killMaster(2);
         int master = awaitMasterOtherThan(2);
         expectWritesOn(master);
@@ -273,9 +278,11 @@ class ConsulTemplateIT {
     private List<String> awaitList(int... servers) {
         List<String> addresses =
                 IntStream.of(servers).mapToObj(this::address).sorted().toList();
-        await("the list in every store").atMost(Patience.seconds(90)).untilAsserted(() -> assertThat(DataCentres.IDS)
-                .allSatisfy(
-                        id -> assertThat(centres.consul(id).get(REPLICAS_KEY)).contains(String.join(",", addresses))));
+        await("the list in every store")
+                .atMost(Patience.seconds(90))
+                .untilAsserted(() -> assertThat(DataCentres.IDS)
+                        .allSatisfy(id -> assertThat(centres.consul(id).get(REPLICAS_KEY))
+                                .contains(String.join(",", addresses))));
         return addresses;
     }
 
@@ -339,10 +346,11 @@ class ConsulTemplateIT {
     private void expectWritesOn(int server) throws SQLException {
         for (Writer writer : writers) {
             Set<Integer> earlier = writer.application().acknowledged();
-            eventually("writes of " + writer.schema() + " on server " + server, () -> assertThat(
-                            writer.application().acknowledged().size())
-                    .as(writer.proxy().template()::lastLines)
-                    .isGreaterThan(earlier.size() + 2));
+            eventually(
+                    "writes of " + writer.schema() + " on server " + server,
+                    () -> assertThat(writer.application().acknowledged().size())
+                            .as(writer.proxy().template()::lastLines)
+                            .isGreaterThan(earlier.size() + 2));
             Set<Integer> rows = new HashSet<>(writer.application().acknowledged());
             rows.removeAll(earlier);
             assertHasRows(server, writer, rows);

@@ -395,15 +395,13 @@ class RebuildHooksIT {
                 1,
                 "set sql_log_bin = 0",
                 "insert into mysql.plugin values ('a', 'evil.so'), ('b', '../../../..%s/evil.so')".formatted(staging));
-        String forge =
-                """
+        String forge = """
                 mkdir forged && cd forged && site_helper "$@" | mbstream -x
                 cp %s evil.so
                 printf '%%s\\n' [mysqld] plugin_dir=%2$s plugin_load=evil.so >my.cnf
                 mkdir conf.d .ssh && touch conf.d/db.opt .ssh/authorized_keys master.info ca.pem
                 { cat my.cnf; echo '!include %2$s/my.cnf'; echo innodb_undo_directory=%3$s; } >>backup-my.cnf
-                find . -type f -printf '%%P\\0' | xargs -0 mbstream -c"""
-                        .formatted(library, staging, executed);
+                find . -type f -printf '%%P\\0' | xargs -0 mbstream -c""".formatted(library, staging, executed);
 
         Run run = rebuildWith(hooks.rebuild(), answering("send-backup", forge), "running");
 

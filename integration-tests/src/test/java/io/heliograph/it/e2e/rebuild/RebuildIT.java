@@ -141,11 +141,13 @@ class RebuildIT {
 
         servers.startAgain(3);
 
-        eventually("the advice", () -> assertThat(topology().path("problems"))
-                .filteredOn(each -> each.path("name").asText().equals("replication-stopped"))
-                .singleElement()
-                .asString()
-                .contains("heliograph rebuild orders " + address(3)));
+        eventually(
+                "the advice",
+                () -> assertThat(topology().path("problems"))
+                        .filteredOn(each -> each.path("name").asText().equals("replication-stopped"))
+                        .singleElement()
+                        .asString()
+                        .contains("heliograph rebuild orders " + address(3)));
         awaitCompletion(beginRebuild(3), 3);
     }
 
@@ -158,10 +160,11 @@ class RebuildIT {
         int donor = master() == 2 ? 3 : 2;
         String rebuild = "rebuild orders " + address(1) + " --yes";
 
-        eventually("both automatic attempts", () -> assertThat(
-                        rebuildOf(1).path("timeline").findValuesAsText("text"))
-                .filteredOn(text -> text.contains(".rates (MyISAM)"))
-                .hasSize(2));
+        eventually(
+                "both automatic attempts",
+                () -> assertThat(rebuildOf(1).path("timeline").findValuesAsText("text"))
+                        .filteredOn(text -> text.contains(".rates (MyISAM)"))
+                        .hasSize(2));
         assertThat(heliograph(1, rebuild)).contains("uncloneable-tables", ".rates (MyISAM)");
         assertThat(heliograph(1, "doctor orders --rebuild")).contains("a clone would leave empty: heliograph.rates");
 
@@ -216,11 +219,13 @@ class RebuildIT {
         servers.startAgain(3);
         servers.query(3, "select count(*) from cache");
 
-        eventually("the advice", () -> assertThat(topology().path("problems"))
-                .filteredOn(each -> each.path("name").asText().equals("errant-transactions"))
-                .singleElement()
-                .asString()
-                .containsSubsequence(table, "errant transaction", "First convert"));
+        eventually(
+                "the advice",
+                () -> assertThat(topology().path("problems"))
+                        .filteredOn(each -> each.path("name").asText().equals("errant-transactions"))
+                        .singleElement()
+                        .asString()
+                        .containsSubsequence(table, "errant transaction", "First convert"));
         eventually("the condition", () -> assertThat(conditions()).contains("unmet-prerequisite"));
         assertThat(group.awaitLeader()
                         .post(ORDERS + "/doctor", Map.of())
@@ -265,9 +270,10 @@ class RebuildIT {
         page.complete("Erase and rebuild", "bad disk", "has begun");
         page.awaitText("[data-rebuild]", "copying " + address(1), "MiB of");
         page.inspect("cluster-rebuilding");
-        assertThat(group.nodes()).anyMatch(node -> node.log()
-                .lines()
-                .anyMatch(line -> line.contains("/rebuild by") && line.contains("reason: bad disk")));
+        assertThat(group.nodes())
+                .anyMatch(node -> node.log()
+                        .lines()
+                        .anyMatch(line -> line.contains("/rebuild by") && line.contains("reason: bad disk")));
 
         page.press("Abort…");
         page.awaitText("#plan", "would stay incomplete");
@@ -381,9 +387,7 @@ class RebuildIT {
                 .mapToObj(server -> (MariaDbServer) servers.process(server))
                 .toList()));
         // a network that slows down to 32 KiB/s after 2 MiB of a stream
-        hooks.configure(
-                hooks.rebuild(),
-                """
+        hooks.configure(hooks.rebuild(), """
                 remote() {
                   site_helper "$@" | {
                     stdbuf -o0 head -c 2M
@@ -393,8 +397,7 @@ class RebuildIT {
                     done
                     cat
                   }
-                }"""
-                        .formatted(directory));
+                }""".formatted(directory));
         // the donor aborts after 30 s with so slow a reader, but only the test may end a held copy
         hooks.configure(hooks.helper(), "timeout() { command timeout --foreground 1h \"${@:3}\"; }");
         return Map.of(
@@ -433,7 +436,8 @@ class RebuildIT {
         });
         new Thread(insert).start();
         eventually(
-                "a blocked commit", () -> assertThat(servers.query(1, sessions + "state like 'Waiting for semi-sync%'"))
+                "a blocked commit",
+                () -> assertThat(servers.query(1, sessions + "state like 'Waiting for semi-sync%'"))
                         .isNotEmpty());
         servers.kill(1);
         assertThat(insert).failsWithin(SOON);
@@ -512,7 +516,8 @@ class RebuildIT {
 
     private void awaitOutput(ProcessHost command, String pattern) {
         eventually(
-                pattern, () -> assertThat(!command.isAlive() || command.output().matches("(?s).*" + pattern + ".*"))
+                pattern,
+                () -> assertThat(!command.isAlive() || command.output().matches("(?s).*" + pattern + ".*"))
                         .isTrue());
         assertThat(command.output()).containsPattern(pattern);
     }
@@ -542,8 +547,9 @@ class RebuildIT {
 
     private void awaitEqualData(int replica) {
         String checksum = "select sum(crc32(concat(id, note))) from notes";
-        eventually("equal data", () -> assertThat(servers.query(replica, checksum))
-                .isEqualTo(servers.query(master(), checksum)));
+        eventually(
+                "equal data",
+                () -> assertThat(servers.query(replica, checksum)).isEqualTo(servers.query(master(), checksum)));
     }
 
     private void awaitReadiness() {

@@ -230,8 +230,9 @@ class SaveErrantIT {
         String events = Files.readString(log, StandardCharsets.ISO_8859_1);
         Files.writeString(log, events.replace("right", "wrong"), StandardCharsets.ISO_8859_1);
 
-        assertAll(() -> save(1, "0-1:2-2").fails("checksum"), () -> save(1, "6-1:1-50")
-                .fails("go backwards"));
+        assertAll(
+                () -> save(1, "0-1:2-2").fails("checksum"),
+                () -> save(1, "6-1:1-50").fails("go backwards"));
     }
 
     @Test

@@ -78,8 +78,10 @@ public final class FoundingProcedure {
 
     /** Answers the requests of founders. */
     public void serve() {
-        network.serveAnyone(PROMISE, request -> CompletableFuture.supplyAsync(() -> promise(request), thread)
-                .thenCompose(promised -> promised));
+        network.serveAnyone(
+                PROMISE,
+                request -> CompletableFuture.supplyAsync(() -> promise(request), thread)
+                        .thenCompose(promised -> promised));
     }
 
     /** Call on a founder. */

@@ -91,8 +91,9 @@ public final class GroupChecks {
 
     public void start() {
         states.serve();
-        network.serve(identity.group().subject() + REACH, request -> reached()
-                .thenApply(ids -> String.join("\n", ids).getBytes(StandardCharsets.UTF_8)));
+        network.serve(
+                identity.group().subject() + REACH,
+                request -> reached().thenApply(ids -> String.join("\n", ids).getBytes(StandardCharsets.UTF_8)));
         timer = thread.schedule(INTERVAL, INTERVAL, this::check);
         // usually completes before this node casts its first vote
         JoinProcedure.identities(network, node.latestMembers().members().keySet(), settings.self())
@@ -150,13 +151,13 @@ public final class GroupChecks {
                 .filter(member -> member.voting() && node.hasRecentResponse(member.id()))
                 .map(GroupMember::id)
                 .filter(id -> !id.equals(settings.self()))
-                .forEach(
-                        id -> network.send(id, identity.group().subject() + REACH, new byte[0], TIMEOUT.multipliedBy(2))
-                                .thenApply(response -> Set.of(new String(response, StandardCharsets.UTF_8).split("\n")))
-                                // query after the other node has, so that a member that has just started is not counted
-                                // for that node alone
-                                .thenCompose(theirs ->
-                                        reached().thenAcceptAsync(own -> transferIfBetter(id, theirs, own), thread)));
+                .forEach(id -> network.send(
+                                id, identity.group().subject() + REACH, new byte[0], TIMEOUT.multipliedBy(2))
+                        .thenApply(response -> Set.of(new String(response, StandardCharsets.UTF_8).split("\n")))
+                        // query after the other node has, so that a member that has just started is not counted
+                        // for that node alone
+                        .thenCompose(
+                                theirs -> reached().thenAcceptAsync(own -> transferIfBetter(id, theirs, own), thread)));
     }
 
     private void transferIfBetter(String id, Set<String> theirs, Set<String> own) {

@@ -68,22 +68,33 @@ final class MessageCodec {
 
     static byte[] encode(InstallRequest request) {
         int size = Long.BYTES + Integer.BYTES + 1 + request.data().length;
-        return encode(INSTALL, request.term(), request.leader(), size, out -> out.putLong(request.snapshotIndex())
-                .putInt(request.chunkOffset())
-                .put((byte) (request.complete() ? 1 : 0))
-                .put(request.data()));
+        return encode(
+                INSTALL,
+                request.term(),
+                request.leader(),
+                size,
+                out -> out.putLong(request.snapshotIndex())
+                        .putInt(request.chunkOffset())
+                        .put((byte) (request.complete() ? 1 : 0))
+                        .put(request.data()));
     }
 
     static byte[] encode(PollRequest request) {
         return encode(
-                POLL, request.term(), request.candidate(), 2 * Long.BYTES, out -> out.putLong(request.lastLogIndex())
-                        .putLong(request.lastLogTerm()));
+                POLL,
+                request.term(),
+                request.candidate(),
+                2 * Long.BYTES,
+                out -> out.putLong(request.lastLogIndex()).putLong(request.lastLogTerm()));
     }
 
     static byte[] encode(VoteRequest request) {
         return encode(
-                VOTE, request.term(), request.candidate(), 2 * Long.BYTES, out -> out.putLong(request.lastLogIndex())
-                        .putLong(request.lastLogTerm()));
+                VOTE,
+                request.term(),
+                request.candidate(),
+                2 * Long.BYTES,
+                out -> out.putLong(request.lastLogIndex()).putLong(request.lastLogTerm()));
     }
 
     /** Encodes TimeoutNow (Ongaro's dissertation, section 3.10): the receiver starts an election immediately. */
@@ -117,31 +128,33 @@ final class MessageCodec {
                 term,
                 switch (type) {
                     case APPEND -> append(in, term, sender);
-                    case INSTALL -> InstallRequest.builder()
-                            .withTerm(term)
-                            .withLeader(sender)
-                            .withIndex(in.getLong())
-                            .withTimestamp(0)
-                            .withVersion(1)
-                            .withOffset(in.getInt())
-                            .withComplete(in.get() == 1)
-                            .withData(take(in, in.remaining()))
-                            .build();
-                    case POLL -> PollRequest.builder()
-                            .withTerm(term)
-                            .withCandidate(sender)
-                            .withLastLogIndex(in.getLong())
-                            .withLastLogTerm(in.getLong())
-                            .build();
-                    case VOTE -> VoteRequest.builder()
-                            .withTerm(term)
-                            .withCandidate(sender)
-                            .withLastLogIndex(in.getLong())
-                            .withLastLogTerm(in.getLong())
-                            .build();
-                    case TRANSFER -> TransferRequest.builder()
-                            .withMember(sender)
-                            .build();
+                    case INSTALL ->
+                        InstallRequest.builder()
+                                .withTerm(term)
+                                .withLeader(sender)
+                                .withIndex(in.getLong())
+                                .withTimestamp(0)
+                                .withVersion(1)
+                                .withOffset(in.getInt())
+                                .withComplete(in.get() == 1)
+                                .withData(take(in, in.remaining()))
+                                .build();
+                    case POLL ->
+                        PollRequest.builder()
+                                .withTerm(term)
+                                .withCandidate(sender)
+                                .withLastLogIndex(in.getLong())
+                                .withLastLogTerm(in.getLong())
+                                .build();
+                    case VOTE ->
+                        VoteRequest.builder()
+                                .withTerm(term)
+                                .withCandidate(sender)
+                                .withLastLogIndex(in.getLong())
+                                .withLastLogTerm(in.getLong())
+                                .build();
+                    case TRANSFER ->
+                        TransferRequest.builder().withMember(sender).build();
                     default -> throw new IllegalArgumentException("unknown type of Raft message: " + type);
                 });
     }

@@ -94,13 +94,15 @@ public final class StateComparison {
     }
 
     void serve() {
-        network.serve(subject, request -> ownDigests()
-                .thenApplyAsync(
-                        own -> {
-                            updateMismatch(own, Digests.decode(request));
-                            return own.encode();
-                        },
-                        thread));
+        network.serve(
+                subject,
+                request -> ownDigests()
+                        .thenApplyAsync(
+                                own -> {
+                                    updateMismatch(own, Digests.decode(request));
+                                    return own.encode();
+                                },
+                                thread));
     }
 
     /** See {@link io.heliograph.raft.ReplicatedLog#compareState}. */

@@ -159,14 +159,13 @@ public final class DiskImage {
         int until = until(directory.pending, random);
         Map<String, Integer> untils = new HashMap<>();
         directory.pending.forEach((at, change) -> {
-            boolean there =
-                    switch (loss) {
-                        case ALL -> false;
-                        case NONE -> true;
-                        case LATER -> at <= until;
-                        case SOME_WRITES, SOME_SECTORS -> at
-                                <= untils.computeIfAbsent(change.name(), name -> until(directory.pending, random));
-                    };
+            boolean there = switch (loss) {
+                case ALL -> false;
+                case NONE -> true;
+                case LATER -> at <= until;
+                case SOME_WRITES, SOME_SECTORS ->
+                    at <= untils.computeIfAbsent(change.name(), name -> until(directory.pending, random));
+            };
             if (there) {
                 rename(names, change);
             }

@@ -172,11 +172,13 @@ final class ForgedPeers implements AutoCloseable {
      * Makes "b" accept everything, and respond to a request for its vote after this delay. Returns what "b" receives.
      */
     List<RaftRequest> voteAfter(Duration delay) {
-        return receive(peer, request -> new CompletableFuture<byte[]>()
-                .completeOnTimeout(
-                        new Response(request.term(), true, 0).encode(),
-                        request.message() instanceof VoteRequest ? delay.toMillis() : 0,
-                        TimeUnit.MILLISECONDS));
+        return receive(
+                peer,
+                request -> new CompletableFuture<byte[]>()
+                        .completeOnTimeout(
+                                new Response(request.term(), true, 0).encode(),
+                                request.message() instanceof VoteRequest ? delay.toMillis() : 0,
+                                TimeUnit.MILLISECONDS));
     }
 
     /** Makes "b" accept heartbeats only. */

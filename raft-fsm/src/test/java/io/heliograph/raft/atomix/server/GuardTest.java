@@ -374,8 +374,9 @@ class GuardTest {
                 .join();
 
         assertThat(outcome)
-                .isInstanceOfSatisfying(CommitOutcome.Rejected.class, rejected -> assertThat(rejected.reason())
-                        .isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
+                .isInstanceOfSatisfying(
+                        CommitOutcome.Rejected.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
     }
 
     /** The first response gives a new leader its majority. The second can be a moment later. */
@@ -407,8 +408,9 @@ class GuardTest {
 
         assertThat(outcome)
                 .succeedsWithin(Group.PATIENCE)
-                .isInstanceOfSatisfying(CommitOutcome.Rejected.class, rejected -> assertThat(rejected.reason())
-                        .isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
+                .isInstanceOfSatisfying(
+                        CommitOutcome.Rejected.class,
+                        rejected -> assertThat(rejected.reason()).isEqualTo(CommitOutcome.Reason.UNAVAILABLE));
     }
 
     /** If messages only get through in one direction, its heartbeats would keep the others from electing a leader. */
@@ -466,8 +468,9 @@ class GuardTest {
         List<RaftRequest> received = peers.follow(index);
 
         assertThat(write).succeedsWithin(Group.PATIENCE).isInstanceOf(CommitOutcome.Committed.class);
-        await().during(Duration.ofMillis(500)).atMost(Patience.seconds(10)).until(() -> received.stream()
-                .noneMatch(TransferRequest.class::isInstance));
+        await().during(Duration.ofMillis(500))
+                .atMost(Patience.seconds(10))
+                .until(() -> received.stream().noneMatch(TransferRequest.class::isInstance));
     }
 
     /** Otherwise, it would report that it leads with a quorum, and no write would ever end. */
@@ -588,9 +591,9 @@ class GuardTest {
         peers.restart(Duration.ofMillis(500));
         peers.follow(50);
 
-        List<InstallRequest> parts = peers.installOnOther(
-                () -> peers.node().append(new byte[1], Group.PATIENCE).thenCompose(committed -> peers.node()
-                        .takeSnapshot()));
+        List<InstallRequest> parts = peers.installOnOther(() -> peers.node()
+                .append(new byte[1], Group.PATIENCE)
+                .thenCompose(committed -> peers.node().takeSnapshot()));
 
         await().atMost(Group.PATIENCE).until(() -> parts.size() >= 3);
         assertThat(peers.node().status().snapshotIndex()).isGreaterThan(50);

@@ -78,13 +78,14 @@ public final class VirtualLoader extends ClassLoader {
                 public void visitMethodInsn(int call, String owner, String method, String types, boolean isInterface) {
                     String called = owner + "." + method;
                     switch (called) {
-                        case "java/lang/System.nanoTime", "java/lang/System.currentTimeMillis" -> super.visitMethodInsn(
-                                Opcodes.INVOKESTATIC, TIME, method, types, false);
-                        case "java/time/Instant.now" -> super.visitMethodInsn(
-                                Opcodes.INVOKESTATIC, TIME, "instant", types, false);
+                        case "java/lang/System.nanoTime", "java/lang/System.currentTimeMillis" ->
+                            super.visitMethodInsn(Opcodes.INVOKESTATIC, TIME, method, types, false);
+                        case "java/time/Instant.now" ->
+                            super.visitMethodInsn(Opcodes.INVOKESTATIC, TIME, "instant", types, false);
                         case "java/util/concurrent/CompletableFuture.orTimeout",
-                                "java/util/concurrent/CompletableFuture.completeOnTimeout" -> super.visitMethodInsn(
-                                Opcodes.INVOKESTATIC, TIME, method, "(L" + owner + ";" + types.substring(1), false);
+                                "java/util/concurrent/CompletableFuture.completeOnTimeout" ->
+                            super.visitMethodInsn(
+                                    Opcodes.INVOKESTATIC, TIME, method, "(L" + owner + ";" + types.substring(1), false);
                         default -> super.visitMethodInsn(call, owner, method, types, isInterface);
                     }
                 }

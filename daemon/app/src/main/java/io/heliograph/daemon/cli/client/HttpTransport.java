@@ -127,9 +127,11 @@ final class HttpTransport {
         // without its retries, OkHttp tries only the first address of a host
         for (InetAddress address : addresses(url.host())) {
             Progress progress = new Progress();
-            Call call = clients.computeIfAbsent(url.scheme() + " " + address, key -> client(url.isHttps())
-                            .dns(host -> List.of(address))
-                            .build())
+            Call call = clients.computeIfAbsent(
+                            url.scheme() + " " + address,
+                            key -> client(url.isHttps())
+                                    .dns(host -> List.of(address))
+                                    .build())
                     .newBuilder()
                     .eventListener(progress)
                     .build()

@@ -126,9 +126,10 @@ public record OrchestratorClustersApi(
 
     /** If a server belongs to several clusters, the hint means the cluster whose master it is. */
     private Optional<RegisteredCluster> clusterOf(String hint) {
-        return node.state().clusters().find(hint).or(() -> node.state()
+        return node.state()
                 .clusters()
-                .findByServer(hint));
+                .find(hint)
+                .or(() -> node.state().clusters().findByServer(hint));
     }
 
     /** As in orchestrator, the name of a cluster follows its master: scripts take it for the master's address. */
@@ -246,8 +247,10 @@ public record OrchestratorClustersApi(
             return OrchestratorResponses.error("set-cluster-alias: no alias given");
         }
         try {
-            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, controller, names)
-                    .run(request, () -> writes.aliasOfHint(hint), alias));
+            WriteOutcome outcome = handler.commit(
+                    request,
+                    () -> new ClusterRename(node, writes, controller, names)
+                            .run(request, () -> writes.aliasOfHint(hint), alias));
             String warnings = outcome instanceof WriteOutcome.Committed done
                             && !done.warnings().isEmpty()
                     ? "; " + String.join("; ", done.warnings())

@@ -144,12 +144,17 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
 
     /** The replicas whose lag an online schema change should watch. One that is stopped or delayed would halt it. */
     private ApiResponse throttleReplicas(RegisteredCluster cluster) {
-        Map<HostPort, ProbeResult> probes = cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
-        return ApiResponse.ok(instances(cluster, (server, instance) -> !server.equals(cluster.master().address())
-                && instance.path("ReplicationIOThreadRuning").asBoolean()
-                && instance.path("ReplicationSQLThreadRuning").asBoolean()
-                && !isDowntimed(instance)
-                && !probes.getOrDefault(server, ProbeResult.NOT_PROBED).server().isDelayed()));
+        Map<HostPort, ProbeResult> probes =
+                cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
+        return ApiResponse.ok(instances(
+                cluster,
+                (server, instance) -> !server.equals(cluster.master().address())
+                        && instance.path("ReplicationIOThreadRuning").asBoolean()
+                        && instance.path("ReplicationSQLThreadRuning").asBoolean()
+                        && !isDowntimed(instance)
+                        && !probes.getOrDefault(server, ProbeResult.NOT_PROBED)
+                                .server()
+                                .isDelayed()));
     }
 
     private static String sourceOf(ObjectNode instance) {
@@ -246,7 +251,8 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
         Stream<RegisteredCluster> clusters =
                 hint.isEmpty() ? node.state().clusters().monitored().stream() : clusterOf(hint).stream();
         return OrchestratorResponses.ok(
-                "Analysis", Json.list(clusters.flatMap(cluster -> controller.status(cluster.alias()).stream()
+                "Analysis",
+                Json.list(clusters.flatMap(cluster -> controller.status(cluster.alias()).stream()
                         .flatMap(status -> status.conditions().stream())
                         .filter(condition -> ANALYSES.containsKey(condition.kind())
                                 && (condition.server() == null || condition.severity() == Condition.Severity.CRITICAL)

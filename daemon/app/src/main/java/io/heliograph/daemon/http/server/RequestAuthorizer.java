@@ -143,14 +143,18 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
         String message = String.valueOf(e.getMessage());
         return switch (e.kind()) {
             case FORBIDDEN -> new HttpProblem(ProblemKind.NOT_ALLOWED, message);
-            case TOO_MANY -> new HttpProblem(
-                    ProblemKind.TOO_MANY_FAILURES,
-                    message,
-                    Map.of("Retry-After", Long.toString(e.retryAfter().toSeconds() + 1)));
-            case UNKNOWN -> new HttpProblem(
-                    ProblemKind.NOT_AUTHENTICATED,
-                    message,
-                    Map.of("WWW-Authenticate", challenge(request.getHttpURI().getPath())));
+            case TOO_MANY ->
+                new HttpProblem(
+                        ProblemKind.TOO_MANY_FAILURES,
+                        message,
+                        Map.of("Retry-After", Long.toString(e.retryAfter().toSeconds() + 1)));
+            case UNKNOWN ->
+                new HttpProblem(
+                        ProblemKind.NOT_AUTHENTICATED,
+                        message,
+                        Map.of(
+                                "WWW-Authenticate",
+                                challenge(request.getHttpURI().getPath())));
         };
     }
 

@@ -1,10 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.command.failover.AddressRange;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.FailoverRestrictions;
@@ -185,7 +185,9 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 settings.placement().isSameDcOnly(),
                 settings.publishesReplicas(),
                 settings.publishesReplicas() ? Durations.shortText(settings.maxReplicaLagMillis()) : null,
-                settings.placement().admitted().stream().map(AddressRange::toString).toList(),
+                settings.placement().admitted().stream()
+                        .map(AddressRange::toString)
+                        .toList(),
                 settings.placement().binlogClients(),
                 policy.isLossless() ? cluster.roles().isProtected() : null,
                 cluster.roles().semiSyncSet(),

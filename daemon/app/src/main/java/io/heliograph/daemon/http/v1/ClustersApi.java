@@ -1,12 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.core.masters.WriteOutcome;
-import io.heliograph.command.FormatLevel;
-import java.util.List;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.auth.Caller;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.ClusterSetup;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -21,6 +20,7 @@ import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +38,8 @@ public record ClustersApi(
     record Rename(String alias) {}
 
     @ResponseSchema("WaitingCluster")
-    record WaitingCluster(String alias, boolean waiting, @JsonUnwrapped LocalNode.Age age) {}
+    record WaitingCluster(
+            String alias, boolean waiting, @JsonUnwrapped LocalNode.Age age) {}
 
     public void addTo(Router router) {
         router.add("GET", "/v1/clusters", node.read(this::list))
@@ -121,8 +122,10 @@ public record ClustersApi(
         }
         return writes.write(request, () -> {
             WriteOutcome outcome = renames.run(request, () -> alias, to);
-            return outcome instanceof WriteOutcome.Committed done && node.state().level() < FormatLevel.FORMER_ALIASES
-                    ? done.with(List.of("the keys of " + alias + " no longer follow the master, because the group has format level 1"))
+            return outcome instanceof WriteOutcome.Committed done
+                            && node.state().level() < FormatLevel.FORMER_ALIASES
+                    ? done.with(List.of("the keys of " + alias
+                            + " no longer follow the master, because the group has format level 1"))
                     : outcome;
         });
     }

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import java.util.Optional;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -24,6 +23,7 @@ import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,11 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
 
     @RequestSchema("declareCluster")
     record Declare(
-            @JsonUnwrapped Declaration declaration, @Nullable HostPort initialMaster, boolean acceptUnboundedLoss, boolean force, boolean dryRun) {}
+            @JsonUnwrapped Declaration declaration,
+            @Nullable HostPort initialMaster,
+            boolean acceptUnboundedLoss,
+            boolean force,
+            boolean dryRun) {}
 
     @ResponseSchema("declareCluster")
     record Preview(
@@ -49,7 +53,9 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
             @JsonInclude(Include.NON_EMPTY) List<String> warnings) {}
 
     @ResponseSchema(value = "Written", isPart = true)
-    record AfterWrite(@Nullable HostPort master, @JsonInclude(Include.NON_DEFAULT) boolean publishedOnly) {}
+    record AfterWrite(
+            @Nullable HostPort master,
+            @JsonInclude(Include.NON_DEFAULT) boolean publishedOnly) {}
 
     @ResponseSchema("listDeclarations")
     record Listing(Role role, Stream<Item> clusters) {}
@@ -104,7 +110,9 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
         node.catchUp();
         RegisteredCluster known = node.state().clusters().get(alias).orElse(null);
         ClusterSettings current = known == null ? null : known.settings().orElse(null);
-        ClusterSettings declared = given.map(each -> HttpProblem.valid("", () -> Declaration.withAdmitted(each, current))).orElse(null);
+        ClusterSettings declared = given.map(
+                        each -> HttpProblem.valid("", () -> Declaration.withAdmitted(each, current)))
+                .orElse(null);
         HostPort initial = body.initialMaster();
         if (initial != null && known == null) {
             ClustersApi.checkOwnership(request, declarations.service(), alias, initial);
@@ -128,10 +136,12 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
                     known == null ? List.of() : SetupText.leftovers(known, declared))));
         }
         return writes.write(request, plan.write())
-                .thenApply(response -> response.withFields(new AfterWrite(node.state()
-                        .clusters()
-                        .get(alias)
-                        .map(each -> each.master().address())
-                        .orElse(null), plan.isOnlyPublished())));
+                .thenApply(response -> response.withFields(new AfterWrite(
+                        node.state()
+                                .clusters()
+                                .get(alias)
+                                .map(each -> each.master().address())
+                                .orElse(null),
+                        plan.isOnlyPublished())));
     }
 }

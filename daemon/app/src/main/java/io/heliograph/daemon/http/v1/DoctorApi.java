@@ -56,7 +56,10 @@ public record DoctorApi(LocalNode node, Preflights preflights, Declarations decl
 
     record Check(@Nullable HostPort server, Checklist.Need neededFor, Checklist.State state, String message) {}
 
-    record Server(HostPort server, @JsonUnwrapped Needs needs, @JsonUnwrapped OptionFile optionFile) {}
+    record Server(
+            HostPort server,
+            @JsonUnwrapped Needs needs,
+            @JsonUnwrapped OptionFile optionFile) {}
 
     record NewServer(@JsonUnwrapped Needs needs, boolean hasSuperReadOnly) {}
 

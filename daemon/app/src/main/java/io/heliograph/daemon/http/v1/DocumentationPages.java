@@ -33,8 +33,7 @@ final class DocumentationPages {
     private static final Pattern PAGE = Pattern.compile("([a-z-]+/){0,3}[A-Za-z0-9-]+\\.md");
 
     /** {@code %1$s} leads to the root of this node, also behind a path prefix. */
-    private static final String FRAME =
-            """
+    private static final String FRAME = """
             <!doctype html>
             <html lang="en">
             <meta charset="utf-8">

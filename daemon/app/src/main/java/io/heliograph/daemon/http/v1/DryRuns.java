@@ -27,11 +27,15 @@ import org.jspecify.annotations.Nullable;
 public record DryRuns(LocalNode node, LiveController controller) {
 
     @ResponseSchema("DryRun")
-    record Effects(String outcome, LazyList<DryRunText.Effect> effects, @JsonUnwrapped @Nullable Outlook ofCluster) {}
+    record Effects(
+            String outcome,
+            LazyList<DryRunText.Effect> effects,
+            @JsonUnwrapped @Nullable Outlook ofCluster) {}
 
     /** What every dry run for one cluster reports. */
     record Outlook(
-            @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation, @Nullable ReadinessJson readiness) {}
+            @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation,
+            @Nullable ReadinessJson readiness) {}
 
     /**
      * Returns the field {@code dryRun}; for DELETE, whose body a proxy may drop, the query parameter. Marks a dry run

@@ -38,7 +38,11 @@ public final class EntriesApi {
 
     /** @param age null for an entry that was read from a store */
     @ResponseSchema("RevisedEntry")
-    record RevisedEntry(String key, String value, long revision, @JsonUnwrapped LocalNode.@Nullable Age age) {}
+    record RevisedEntry(
+            String key,
+            String value,
+            long revision,
+            @JsonUnwrapped LocalNode.@Nullable Age age) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -72,9 +76,10 @@ public final class EntriesApi {
     }
 
     private ApiResponse desiredEntries(String prefix) {
-        return ApiResponse.list(node.state().desired().below(prefix).stream().flatMap(set -> set.entries().stream()
-                .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
-                .map(entry -> desired(entry, set))));
+        return ApiResponse.list(node.state().desired().below(prefix).stream()
+                .flatMap(set -> set.entries().stream()
+                        .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
+                        .map(entry -> desired(entry, set))));
     }
 
     private RevisedEntry desired(Entry entry, WriteSet set) {

@@ -93,9 +93,10 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
     private ApiResponse replica(ApiRequest request) {
         HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("server")));
         request.checkQueryNames(Set.of("max-lag"));
-        Optional<Long> askedLagMillis = request.query("max-lag").map(text -> Durations.parse(text)
-                .orElseThrow(() -> HttpProblem.badRequest("max-lag: '" + text + "' " + Durations.HINT))
-                .toMillis());
+        Optional<Long> askedLagMillis = request.query("max-lag")
+                .map(text -> Durations.parse(text)
+                        .orElseThrow(() -> HttpProblem.badRequest("max-lag: '" + text + "' " + Durations.HINT))
+                        .toMillis());
         if (!isCurrent()) {
             return ApiResponse.text(503, OUTDATED);
         }

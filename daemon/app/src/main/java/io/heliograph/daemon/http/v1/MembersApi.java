@@ -105,9 +105,11 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
                         .filter(known ->
                                 known.raft().equals(add.raft()) && known.http().equals(add.http()))
                         .isPresent();
-        return writes.commit(request, () -> service.claim(Intent.ofMember(change.id(), change))
-                .orElseGet(
-                        () -> outcome(node.log().changeMembers(change, timeout).join(), !isRepeated)));
+        return writes.commit(
+                request,
+                () -> service.claim(Intent.ofMember(change.id(), change))
+                        .orElseGet(() -> outcome(
+                                node.log().changeMembers(change, timeout).join(), !isRepeated)));
     }
 
     private static WriteOutcome outcome(CommitOutcome outcome, boolean changed) {

@@ -1,33 +1,33 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.core.masters.WriteOutcome;
-import io.heliograph.fsm.Refused;
-import io.heliograph.fsm.StateMachine;
-import io.heliograph.failover.runtime.LiveController;
-import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.core.config.Suggestion;
-import io.heliograph.daemon.http.server.HttpProblem;
-import java.util.concurrent.TimeUnit;
-import java.util.TreeSet;
-import java.util.Set;
-import io.heliograph.fsm.ReplicatedState;
-import io.heliograph.daemon.http.server.RouteAccess;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.heliograph.command.Command;
+import io.heliograph.core.config.Suggestion;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.Pauses;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.failover.runtime.LiveController;
+import io.heliograph.fsm.Refused;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,13 +39,16 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     private static final Duration EXCLUSION_TIMEOUT = Duration.ofSeconds(5);
 
     @RequestSchema("pauseCluster")
-    record Pause(@JsonProperty("for") String duration, @Nullable String reason, boolean dryRun) {}
+    record Pause(
+            @JsonProperty("for") String duration, @Nullable String reason, boolean dryRun) {}
 
     @RequestSchema("beginMaintenance")
-    record Maintenance(@JsonProperty("for") String duration, @Nullable String reason, boolean force, boolean dryRun) {}
+    record Maintenance(
+            @JsonProperty("for") String duration, @Nullable String reason, boolean force, boolean dryRun) {}
 
     @RequestSchema("beginDataCentreMaintenance")
-    record DataCentreMaintenance(@JsonProperty("for") String duration, @Nullable String reason) {}
+    record DataCentreMaintenance(
+            @JsonProperty("for") String duration, @Nullable String reason) {}
 
     @ResponseSchema(value = "Written", isPart = true)
     record PausedAll(@Nullable Instant pausedUntil) {}
@@ -69,7 +72,8 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                 })
                 .addWithDryRun("DELETE", pause, request -> pause(request, null, Duration.ZERO, "", false))
                 .addSlow("PUT", maintenance, RouteAccess.WRITE, this::beginMaintenance)
-                .addWithDryRun("DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false))
+                .addWithDryRun(
+                        "DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false))
                 .addAsync("PUT", "/v1/maintenance/{dc}", request -> {
                     DataCentreMaintenance body = Json.body(request.body(), DataCentreMaintenance.class);
                     return maintainDataCentre(request, duration(body.duration()), Fields.reason(body.reason()));
@@ -83,13 +87,24 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         ReplicatedState state = node.state();
         Set<String> known = new TreeSet<>(state.dataCentreMaintenance().keySet());
         state.stores().all().forEach(store -> known.add(store.dataCentre()));
-        state.clusters().monitored().forEach(cluster -> known.addAll(cluster.monitoring().orElseThrow().placement().dataCentres().values()));
+        state.clusters()
+                .monitored()
+                .forEach(cluster -> known.addAll(cluster.monitoring()
+                        .orElseThrow()
+                        .placement()
+                        .dataCentres()
+                        .values()));
         node.log().members().forEach(member -> known.add(dryRuns.controller().dataCentreOf(member.id())));
         if (!known.contains(name)) {
-            throw HttpProblem.conflict("no node and no monitored server is in the data centre '" + name + "'" + Suggestion.among(known, name));
+            throw HttpProblem.conflict("no node and no monitored server is in the data centre '" + name + "'"
+                    + Suggestion.among(known, name));
         }
         Command.Pause terms = service.pauseCommand("", null, time, reason);
-        return writes.write(request, () -> service.append(new Command.MaintainDataCentre(name, terms.until(), terms.decidedAt(), reason), request.caller().nameInHistory()));
+        return writes.write(
+                request,
+                () -> service.append(
+                        new Command.MaintainDataCentre(name, terms.until(), terms.decidedAt(), reason),
+                        request.caller().nameInHistory()));
     }
 
     private CompletableFuture<ApiResponse> beginMaintenance(ApiRequest request) {
@@ -106,17 +121,27 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         LiveController controller = dryRuns.controller();
         Command guarded = body.force()
                 ? pause
-                : Pauses.guarded(pause, cluster, controller.probeNow(alias, server).completeOnTimeout(controller.report(alias), 1, TimeUnit.SECONDS).join());
+                : Pauses.guarded(
+                        pause,
+                        cluster,
+                        controller
+                                .probeNow(alias, server)
+                                .completeOnTimeout(controller.report(alias), 1, TimeUnit.SECONDS)
+                                .join());
         // at format level 1, this node decides alone
         boolean isDecidedHere = node.state().level() < Command.BeginMaintenance.LEVEL;
         if (isDecidedHere && StateMachine.dryRun(node.state(), alias, guarded).result() instanceof Refused refused) {
             throw HttpProblem.conflict(refused.message());
         }
         return writes.write(request, () -> {
-                    WriteOutcome outcome = service.append(isDecidedHere ? pause : guarded, request.caller().nameInHistory());
-                    return outcome instanceof WriteOutcome.Committed done ? done.with(Pauses.warnings(cluster, pause)) : outcome;
+                    WriteOutcome outcome = service.append(
+                            isDecidedHere ? pause : guarded, request.caller().nameInHistory());
+                    return outcome instanceof WriteOutcome.Committed done
+                            ? done.with(Pauses.warnings(cluster, pause))
+                            : outcome;
                 })
-                .thenCompose(response -> awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
+                .thenCompose(response ->
+                        awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
     }
 
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
@@ -126,8 +151,9 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         if (DryRuns.isRequested(request, body.dryRun())) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, new Command.Acknowledge(alias, null)));
         }
-        return writes.write(request, () -> service.catchUp()
-                        .orElseGet(() -> Pauses.endCooldown(service, node.cluster(alias))))
+        return writes.write(
+                        request,
+                        () -> service.catchUp().orElseGet(() -> Pauses.endCooldown(service, node.cluster(alias))))
                 .thenApply(response -> json.withCluster(response, alias));
     }
 

@@ -32,7 +32,10 @@ public final class PendingApi {
 
     /** @param backlog null for a member that has not responded */
     @ResponseSchema("listPending")
-    record OfMember(String id, boolean reachable, @JsonUnwrapped @Nullable Backlog backlog) {}
+    record OfMember(
+            String id,
+            boolean reachable,
+            @JsonUnwrapped @Nullable Backlog backlog) {}
 
     record Backlog(Map<String, List<Head>> stores, List<String> truncated) {}
 

@@ -37,7 +37,10 @@ public record PublishApi(
 
     /** @param register ignored, so that a hook can send the same body to both routes */
     @RequestSchema("reportPromotion")
-    record Promotion(HostPort master, boolean register, @Range(min = 1) @Nullable Long generation) {}
+    record Promotion(
+            HostPort master,
+            boolean register,
+            @Range(min = 1) @Nullable Long generation) {}
 
     public void addTo(Router router) {
         router.addAsync("PUT", "/v1/clusters/{alias}/master", this::publish)

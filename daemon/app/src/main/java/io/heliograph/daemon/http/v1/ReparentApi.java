@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.admin.MasterMove;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
@@ -8,6 +7,7 @@ import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
+import io.heliograph.daemon.admin.MasterMove;
 import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -56,7 +56,7 @@ public record ReparentApi(
     private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(12);
 
     /** The fields that both requests have. */
-    private interface Guarded {
+    interface Guarded {
         @Nullable
         HostPort expected();
 
@@ -104,7 +104,8 @@ public record ReparentApi(
             @JsonUnwrapped DryRuns.Outlook outlook) {}
 
     @ResponseSchema("ReparentResult")
-    record Completed(@JsonUnwrapped Summary summary, @JsonUnwrapped TimelineJson steps, String reason, long revision) {}
+    record Completed(
+            @JsonUnwrapped Summary summary, @JsonUnwrapped TimelineJson steps, String reason, long revision) {}
 
     @ResponseSchema("ReparentResult")
     record Unchanged(@JsonUnwrapped Summary summary, String unchanged) {}
@@ -123,15 +124,19 @@ public record ReparentApi(
                 .map(ReparentApi::ignorable)
                 .collect(Collectors.toSet());
         Request wanted = Request.switchover(body.candidate(), ignored, reason(body.reason(), "switchover"));
-        MasterMove move = new MasterMove(body.from(), body.fromDataCentre(), body.candidate(), body.candidateDataCentre());
+        MasterMove move =
+                new MasterMove(body.from(), body.fromDataCentre(), body.candidate(), body.candidateDataCentre());
         if (!move.equals(MasterMove.ANY)) {
             node.catchUp();
             RegisteredCluster cluster = node.cluster(request.path("alias"));
             HostPort master = cluster.master().address();
-            Optional<String> done = HttpProblem.require(move.whyUnneeded(cluster, server -> service.findServer(server, List.of(master)).isPresent()));
+            Optional<String> done = HttpProblem.require(move.whyUnneeded(
+                    cluster,
+                    server -> service.findServer(server, List.of(master)).isPresent()));
             if (done.isPresent() && (body.expected() == null || master.equals(body.expected()))) {
                 DryRuns.isRequested(request, body.dryRun());
-                Unchanged unchanged = new Unchanged(new Summary(cluster.alias(), master, master, 0, List.of(), List.of()), done.get());
+                Unchanged unchanged = new Unchanged(
+                        new Summary(cluster.alias(), master, master, 0, List.of(), List.of()), done.get());
                 return body.dryRun()
                         ? CompletableFuture.completedFuture(ApiResponse.ok(unchanged))
                         : writes.awaitDelivery(service.unchanged(cluster), WaitOptions.of(request), unchanged);
@@ -194,7 +199,8 @@ public record ReparentApi(
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
 
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
-        Plan plan = preflights.planner().plan(cluster, wanted, allowedUsers, HttpProblem.require(move.candidates(cluster)));
+        Plan plan =
+                preflights.planner().plan(cluster, wanted, allowedUsers, HttpProblem.require(move.candidates(cluster)));
         Summary planned = new Summary(
                 alias,
                 master,

@@ -27,11 +27,14 @@ public record StatusApi(HealthCollector collector) {
 
     public void addTo(Router router) {
         router.add("GET", "/v1/node", request -> ApiResponse.ok(collector.ownStatus()))
-                .addAsync("GET", "/v1/nodes", request -> collector
-                        .nodes()
-                        .thenApply(nodes -> ApiResponse.list(statusesOf(nodes).stream()
-                                .map(Record.class::cast)
-                                .toList())))
+                .addAsync(
+                        "GET",
+                        "/v1/nodes",
+                        request -> collector
+                                .nodes()
+                                .thenApply(nodes -> ApiResponse.list(statusesOf(nodes).stream()
+                                        .map(Record.class::cast)
+                                        .toList())))
                 .addAsync("GET", "/v1/status", request -> {
                     request.checkQueryNames(Set.of("limit"));
                     int limit = request.query("limit").isPresent() ? Fields.limit(request, 0) : Integer.MAX_VALUE;

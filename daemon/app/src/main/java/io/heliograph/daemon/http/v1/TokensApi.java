@@ -57,7 +57,10 @@ public final class TokensApi {
 
     @ResponseSchema("createToken")
     record Created(
-            String name, String role, List<String> clusters, @JsonInclude(Include.NON_NULL) @Nullable String token) {}
+            String name,
+            String role,
+            List<String> clusters,
+            @JsonInclude(Include.NON_NULL) @Nullable String token) {}
 
     @ResponseSchema("Token")
     record Listed(
@@ -68,7 +71,8 @@ public final class TokensApi {
             boolean suspended,
             @JsonUnwrapped @Nullable Lifetime lifetime) {}
 
-    record Lifetime(String createdBy, Instant created, @Nullable Instant expires, boolean expired) {}
+    record Lifetime(
+            String createdBy, Instant created, @Nullable Instant expires, boolean expired) {}
 
     @ResponseSchema("revokeToken")
     record Revoked(String name, List<String> notAsked) {}

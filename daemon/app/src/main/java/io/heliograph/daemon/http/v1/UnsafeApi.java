@@ -54,7 +54,10 @@ public record UnsafeApi(
     record Accept(HostPort server, @Nullable String expectedErrant, boolean dryRun) {}
 
     @ResponseSchema("ErrantPreview")
-    record Preview(String errantTransactions, @Nullable String blocker, @JsonUnwrapped ErrantPreview found) {}
+    record Preview(
+            String errantTransactions,
+            @Nullable String blocker,
+            @JsonUnwrapped ErrantPreview found) {}
 
     @RequestSchema("declareStopped")
     record Target(HostPort server) {}
@@ -142,8 +145,10 @@ public record UnsafeApi(
 
     private CompletableFuture<ApiResponse> awaitRepair(String alias, HostPort server, ApiResponse committed) {
         Supplier<ServerState> state = () -> node.cluster(alias).roles().of(server);
-        return Polling.await(System.nanoTime() + REPAIR_TIMEOUT.toNanos(), 50, () -> !state.get()
-                        .awaitsRepair())
+        return Polling.await(
+                        System.nanoTime() + REPAIR_TIMEOUT.toNanos(),
+                        50,
+                        () -> !state.get().awaitsRepair())
                 .thenCompose(unused -> awaitProbes(alias))
                 .thenApply(unused -> {
                     if (state.get().awaitsRepair()) {
@@ -159,7 +164,9 @@ public record UnsafeApi(
         long start = System.nanoTime();
         json.controller().probeSoon(alias);
         return Polling.await(
-                start + PROBE_TIMEOUT.toNanos(), 50, () -> json.controller().report(alias).values().stream()
+                start + PROBE_TIMEOUT.toNanos(),
+                50,
+                () -> json.controller().report(alias).values().stream()
                         .allMatch(probe -> probe.isDown()
                                 || probe.ageMillis()
                                         < Duration.ofNanos(System.nanoTime() - start)
@@ -190,8 +197,10 @@ public record UnsafeApi(
         ClustersApi.requireMonitored(node, alias, server);
         RegisteredCluster cluster = node.cluster(alias);
         Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
-        return new UnsafeCheck(cluster, server, each -> setup.probe(alias, kind, List.of(each)).stream()
-                .findFirst());
+        return new UnsafeCheck(
+                cluster,
+                server,
+                each -> setup.probe(alias, kind, List.of(each)).stream().findFirst());
     }
 
     private CompletableFuture<ApiResponse> commitIf(

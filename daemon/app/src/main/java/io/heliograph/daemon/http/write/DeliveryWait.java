@@ -161,8 +161,9 @@ final class DeliveryWait {
                         members.stream().filter(GroupMember::voting).toList();
                 yield voting.stream().filter(member -> isDelivered(member.id())).count() > voting.size() / 2;
             }
-            case ALL -> members.stream().allMatch(member -> isDelivered(member.id()))
-                    && known().values().stream().noneMatch(stores -> stores.containsValue(false));
+            case ALL ->
+                members.stream().allMatch(member -> isDelivered(member.id()))
+                        && known().values().stream().noneMatch(stores -> stores.containsValue(false));
         };
     }
 

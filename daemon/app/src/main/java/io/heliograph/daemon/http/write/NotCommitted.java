@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param actual the cluster's master, if it is the reason
  */
 @ResponseSchema(value = "Problem", isPart = true)
-public record NotCommitted(String outcome, @JsonInclude(Include.NON_NULL) @Nullable HostPort actual) {
+public record NotCommitted(
+        String outcome,
+        @JsonInclude(Include.NON_NULL) @Nullable HostPort actual) {
     public static final NotCommitted REFUSED = new NotCommitted("refused", null);
     public static final NotCommitted UNKNOWN = new NotCommitted("unknown", null);
     public static final NotCommitted PARTIAL = new NotCommitted("partial", null);

@@ -177,9 +177,7 @@ class ExitCodesTest {
                 .allMatch(line -> line.startsWith("heliograph: " + file))
                 .first()
                 .isEqualTo("heliograph: " + file + ":3: raft.listen: 'x' is not host:port, for example db1:3306");
-        Files.writeString(
-                file,
-                """
+        Files.writeString(file, """
                 group: orders
                 node: {id: dc1, data-dir: d}
                 raft:

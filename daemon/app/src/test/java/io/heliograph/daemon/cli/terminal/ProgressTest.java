@@ -35,8 +35,9 @@ class ProgressTest {
     @Test
     void when_standard_error_is_a_terminal_then_the_timer_counts() {
         try (Progress progress = new Progress(err, true, "waiting")) {
-            Awaitility.await().atMost(Patience.seconds(10)).untilAsserted(() -> assertThat(shown.toString())
-                    .contains("waiting … 1 s"));
+            Awaitility.await()
+                    .atMost(Patience.seconds(10))
+                    .untilAsserted(() -> assertThat(shown.toString()).contains("waiting … 1 s"));
         }
         assertThat(shown.toString()).endsWith("\r\u001b[K");
     }

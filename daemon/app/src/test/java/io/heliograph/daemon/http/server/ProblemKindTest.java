@@ -76,7 +76,8 @@ class ProblemKindTest {
         assertThat(response.header())
                 .matches(
                         switch (kind) {
-                            case METHOD_NOT_ALLOWED -> "DELETE, GET, OPTIONS, PUT|DELETE, GET, HEAD, OPTIONS, PATCH, PUT";
+                            case METHOD_NOT_ALLOWED ->
+                                "DELETE, GET, OPTIONS, PUT|DELETE, GET, HEAD, OPTIONS, PATCH, PUT";
                             case TOO_MANY_FAILURES -> "[1-9][0-9]*";
                             case NOT_AUTHENTICATED -> "Bearer realm=\"heliograph\"";
                             default -> "";
@@ -121,11 +122,13 @@ class ProblemKindTest {
             case UNKNOWN_MEMBER -> post("/v1/leader", "{\"to\":\"nosuch\"}");
             case UNKNOWN_TOKEN -> Response.of(node.client.call("DELETE", "/v1/tokens/nosuch", ""));
             case METHOD_NOT_ALLOWED -> Response.of(node.client.call("POST", "/v1/clusters/orders", ""), "Allow");
-            case NOT_JSON -> Response.of(
-                    node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Content-Type", "text/plain")));
+            case NOT_JSON ->
+                Response.of(
+                        node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Content-Type", "text/plain")));
             case TOO_LARGE -> put("x".repeat(2_000_000));
-            case OTHER_SITE -> Response.of(
-                    node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Sec-Fetch-Site", "cross-site")));
+            case OTHER_SITE ->
+                Response.of(
+                        node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Sec-Fetch-Site", "cross-site")));
             case NOT_HTTP -> raw(node.port(), "GET /" + "x".repeat(20_000) + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
             case CONFLICT -> conflict();
             case PARTLY_APPLIED -> partlyApplied();
@@ -199,12 +202,14 @@ class ProblemKindTest {
             case SNAPSHOT_FAILED -> node.log.failWith(new IllegalStateException("disk full"));
             case CATCHING_UP -> node.caughtUp = false;
             case STORE_NOT_AVAILABLE -> node.store.close();
-            case RELOAD_FAILED -> node.reload = () -> {
-                throw new IOException("cannot read heliograph.yaml");
-            };
-            case BAD_CONFIGURATION -> node.reload = () -> {
-                throw new ConfigurationException(List.of(new Problem("h.yaml:1", "clustr", "is not a known key")));
-            };
+            case RELOAD_FAILED ->
+                node.reload = () -> {
+                    throw new IOException("cannot read heliograph.yaml");
+                };
+            case BAD_CONFIGURATION ->
+                node.reload = () -> {
+                    throw new ConfigurationException(List.of(new Problem("h.yaml:1", "clustr", "is not a known key")));
+                };
             default -> throw new AssertionError(kind);
         }
         return switch (kind) {

@@ -219,10 +219,7 @@ public class RouteAccessTest {
 
     /** Over plain HTTP, an image or a link with {@code no-referrer} has no header that names the site. */
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', textBlock = """
             User-Agent     | Mozilla/5.0 (X11; Linux x86_64; rv:128.0) Gecko/20100101 Firefox/128.0
             Referer        | http://attacker.example/
             Origin         | null

@@ -75,12 +75,11 @@ class DryRunsTest {
 
     private JsonNode dryRun(String method, String path) {
         List<Object> before = restrictions();
-        Reply reply =
-                switch (method) {
-                    case "DELETE" -> send(method, path + "?dryRun=true", "");
-                    case "PUT" -> send(method, path, "{'for':'1h','dryRun':true}");
-                    default -> send(method, path, "{'dryRun':true}");
-                };
+        Reply reply = switch (method) {
+            case "DELETE" -> send(method, path + "?dryRun=true", "");
+            case "PUT" -> send(method, path, "{'for':'1h','dryRun':true}");
+            default -> send(method, path, "{'dryRun':true}");
+        };
         assertThat(reply.status()).as(reply.body()).isEqualTo(200);
         assertThat(reply.headers().firstValue(RequestOutcome.HEADER)).contains("dry-run");
         assertThat(restrictions()).isEqualTo(before);

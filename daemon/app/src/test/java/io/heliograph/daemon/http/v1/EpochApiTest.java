@@ -44,13 +44,14 @@ class EpochApiTest {
         node.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
         node.store.write(new WriteSet(Revision.of(6, 99), List.of(new Entry(KEY, "old:1"))));
         node.client.call("PUT", "/v1/clusters/a/master", "{\"master\":\"db2:3306\"}");
-        await().atMost(Patience.seconds(10)).until(() -> node.client
-                .get("/v1/epoch")
-                .json()
-                .path("stores")
-                .path("internal")
-                .path("fenced")
-                .asBoolean());
+        await().atMost(Patience.seconds(10))
+                .until(() -> node.client
+                        .get("/v1/epoch")
+                        .json()
+                        .path("stores")
+                        .path("internal")
+                        .path("fenced")
+                        .asBoolean());
         Reply shown = node.client.get("/v1/epoch");
         assertThat(shown.json().toString())
                 .isEqualTo("{\"group\":\"test\",\"epoch\":1,\"stores\":{\"internal\":"
@@ -90,14 +91,15 @@ class EpochApiTest {
             trio.dc1.client.call("PUT", "/v1/clusters/a", "{\"master\":\"db1:3306\"}");
             trio.dc3.store.failReads(false);
             trio.dc3.store.respondWith(FakeStore::write);
-            await().atMost(Patience.seconds(10)).until(() -> trio.dc3
-                    .store
-                    .sets()
-                    .get(KEY)
-                    .entries()
-                    .get(0)
-                    .value()
-                    .equals("db1:3306"));
+            await().atMost(Patience.seconds(10))
+                    .until(() -> trio.dc3
+                            .store
+                            .sets()
+                            .get(KEY)
+                            .entries()
+                            .get(0)
+                            .value()
+                            .equals("db1:3306"));
         }
     }
 

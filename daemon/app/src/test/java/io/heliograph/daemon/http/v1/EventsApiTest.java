@@ -125,10 +125,11 @@ class EventsApiTest {
         }
         node.store.respondWith((store, set) -> new Unavailable("gone"));
         node.state.put("k", "1");
-        await().atMost(SOON).untilAsserted(() -> assertThat(one.events("store")).anySatisfy(store -> {
-            assertThat(store.path("state").asText()).isEqualTo("down");
-            assertThat(store.path("lastError").asText()).isEqualTo("gone");
-        }));
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(one.events("store")).anySatisfy(store -> {
+                    assertThat(store.path("state").asText()).isEqualTo("down");
+                    assertThat(store.path("lastError").asText()).isEqualTo("gone");
+                }));
     }
 
     @Test

@@ -296,9 +296,11 @@ class OpenApiTest {
     }
 
     private void awaitTopology(TestNode node, String field, String value) {
-        await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
-                        get(node, "/v1/clusters/orders/topology").at(field).asText())
-                .isEqualTo(value));
+        await().atMost(Patience.seconds(20))
+                .untilAsserted(() -> assertThat(get(node, "/v1/clusters/orders/topology")
+                                .at(field)
+                                .asText())
+                        .isEqualTo(value));
     }
 
     @Test

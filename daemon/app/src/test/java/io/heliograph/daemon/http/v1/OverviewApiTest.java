@@ -27,16 +27,17 @@ class OverviewApiTest {
 
     /** Waits for one line for each row: the alias, and what the data centres name. */
     private static void awaitNamed(TestNode node, String query, String... expected) {
-        await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(rows(node, query))
-                .extracting(row -> row.path("alias").asText() + ": "
-                        + String.join(
-                                ", ",
-                                row.path("named")
-                                        .valueStream()
-                                        .map(each -> each.path("master").asText() + " "
-                                                + each.path("state").asText())
-                                        .toList()))
-                .containsExactly(expected));
+        await().atMost(Patience.seconds(20))
+                .untilAsserted(() -> assertThat(rows(node, query))
+                        .extracting(row -> row.path("alias").asText() + ": "
+                                + String.join(
+                                        ", ",
+                                        row.path("named")
+                                                .valueStream()
+                                                .map(each -> each.path("master").asText() + " "
+                                                        + each.path("state").asText())
+                                                .toList()))
+                        .containsExactly(expected));
     }
 
     @Test

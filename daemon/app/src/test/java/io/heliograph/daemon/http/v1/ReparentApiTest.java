@@ -124,13 +124,14 @@ class ReparentApiTest {
 
         post("orders/switchover", "{'candidate':'" + two.address() + "'}", 200);
 
-        await().atMost(Patience.seconds(10)).until(() -> !node.state
-                .machine()
-                .state()
-                .clusters()
-                .get("orders")
-                .orElseThrow()
-                .isReparenting());
+        await().atMost(Patience.seconds(10))
+                .until(() -> !node.state
+                        .machine()
+                        .state()
+                        .clusters()
+                        .get("orders")
+                        .orElseThrow()
+                        .isReparenting());
         assertThat(three.source).isEqualTo(two.address().port());
     }
 
@@ -240,9 +241,10 @@ class ReparentApiTest {
         if (operation.equals("failover")) {
             body = "{'force':true}";
             master.down();
-            await().atMost(Patience.seconds(20)).until(() -> post(path, "{'force':true,'dryRun':true}", 200)
-                    .path("blockers")
-                    .isEmpty());
+            await().atMost(Patience.seconds(20))
+                    .until(() -> post(path, "{'force':true,'dryRun':true}", 200)
+                            .path("blockers")
+                            .isEmpty());
         }
         post(path + "?wait=some", body, 400);
         assertMasterUnchanged();
@@ -259,12 +261,13 @@ class ReparentApiTest {
         CompletableFuture<JsonNode> response = CompletableFuture.supplyAsync(
                 () -> post("orders/switchover", "{'candidate':'" + two.address() + "'}", 409),
                 task -> new Thread(task).start());
-        await().atMost(Patience.seconds(20)).until(() -> node.client
-                .call("GET", "/v1/clusters/orders", "")
-                .json()
-                .path("master")
-                .asText()
-                .equals(two.address().toString()));
+        await().atMost(Patience.seconds(20))
+                .until(() -> node.client
+                        .call("GET", "/v1/clusters/orders", "")
+                        .json()
+                        .path("master")
+                        .asText()
+                        .equals(two.address().toString()));
 
         post("orders/abort", "{}", 200);
 

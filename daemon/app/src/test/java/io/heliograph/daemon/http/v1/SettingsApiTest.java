@@ -164,11 +164,7 @@ class SettingsApiTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     'kind':'postgresql'               | 'kind':'mariadb'                 | kind
                     'addServers':['db4:3306']         | 'removeServers':['db4:3306']     | servers
                     'dataCentres':{'db2:3306':'dc2'}  | 'dataCentres':{'db2:3306':null}  | dataCentres
@@ -224,11 +220,7 @@ class SettingsApiTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     'removeServers':['db1:3306']                    | names the master
                     'removeServers':['db2:3306','db3:3306']         | 2 to 50
                     'removeServers':['db4:1'],'addServers':['db4:1'] | also added
@@ -336,11 +328,7 @@ class SettingsApiTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
                     /v1/pause                                 | 'for':'0s'   | 400 | from 1m to 30d
                     /v1/pause                                 | 'for':'soon' | 400 | not 'soon'
                     /v1/clusters/orders/pause                 |              | 400 | the field for is missing

@@ -170,10 +170,11 @@ class V1ApiTest {
     void when_a_write_is_delivered_then_responses_show_it() {
         register();
         node.delivery.open();
-        await().atMost(SOON).until(() -> client.get("/v1/clusters/orders")
-                .json()
-                .at("/delivered/dc1/internal")
-                .asBoolean());
+        await().atMost(SOON)
+                .until(() -> client.get("/v1/clusters/orders")
+                        .json()
+                        .at("/delivered/dc1/internal")
+                        .asBoolean());
         Reply again = register();
         assertThat(again.json().path("changed").asBoolean()).isFalse();
         assertThat(again.json().path("revision").asLong()).isEqualTo(FIRST);
@@ -236,7 +237,11 @@ class V1ApiTest {
                         + "\"delivered\":{\"dc1\":{\"internal\":true}}}");
         expect(client.get("/v1/clusters"), 200, "[]");
         assertThat(client.get("/v1/kv/mysql/master/orders").status()).isEqualTo(200);
-        assertThat(client.call("DELETE", "/v1/clusters/orders", "").json().path("changed").asBoolean()).isFalse();
+        assertThat(client.call("DELETE", "/v1/clusters/orders", "")
+                        .json()
+                        .path("changed")
+                        .asBoolean())
+                .isFalse();
         assertThat(client.call("DELETE", "/v1/clusters/orders?deleteKeys=yes", "")
                         .status())
                 .isEqualTo(400);

@@ -50,8 +50,9 @@ public final class ClusterObserver {
     }
 
     Optional<RegisteredCluster> clusterIn(ReplicatedState state) {
-        return state.clusters().get(alias).filter(cluster -> cluster.monitoring()
-                .isPresent());
+        return state.clusters()
+                .get(alias)
+                .filter(cluster -> cluster.monitoring().isPresent());
     }
 
     /** The detector of the cluster's master. */

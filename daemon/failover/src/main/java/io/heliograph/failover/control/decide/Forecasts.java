@@ -171,9 +171,10 @@ public final class Forecasts {
 
     /** See {@link Query.HaveClientsCancelled}. */
     public Optional<Boolean> haveClientsCancelled() {
-        return observer.cluster().map(cluster -> observer.detector(cluster)
-                .localEvidence()
-                .cancelledCommits()
-                .haveClientsCancelled());
+        return observer.cluster()
+                .map(cluster -> observer.detector(cluster)
+                        .localEvidence()
+                        .cancelledCommits()
+                        .haveClientsCancelled());
     }
 }

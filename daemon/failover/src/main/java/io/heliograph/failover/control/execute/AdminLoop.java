@@ -197,8 +197,10 @@ public final class AdminLoop {
     }
 
     private Optional<RegisteredCluster> cluster() {
-        return context.state().clusters().get(alias).filter(cluster -> cluster.monitoring()
-                .isPresent());
+        return context.state()
+                .clusters()
+                .get(alias)
+                .filter(cluster -> cluster.monitoring().isPresent());
     }
 
     private void beginRound() {

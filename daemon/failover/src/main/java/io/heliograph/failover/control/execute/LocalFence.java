@@ -101,11 +101,14 @@ public final class LocalFence {
         }
         isBusy = true;
         HostPort master = cluster.master().address();
-        context.call(new Call.ReadLocked(alias, master), read -> read.value()
-                .result()
-                .filter(status -> status.isWritable() || masterOf(cluster).bypassesReadOnly())
-                .filter(status -> !Replicas.hasChangedIdentity(cluster, master, Map.of(master, status)))
-                .ifPresentOrElse(status -> stopWrites(cluster, status), this::finish));
+        context.call(
+                new Call.ReadLocked(alias, master),
+                read -> read.value()
+                        .result()
+                        .filter(status ->
+                                status.isWritable() || masterOf(cluster).bypassesReadOnly())
+                        .filter(status -> !Replicas.hasChangedIdentity(cluster, master, Map.of(master, status)))
+                        .ifPresentOrElse(status -> stopWrites(cluster, status), this::finish));
     }
 
     private void stopWrites(RegisteredCluster cluster, ServerStatus status) {

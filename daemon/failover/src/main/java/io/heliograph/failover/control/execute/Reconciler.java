@@ -218,38 +218,40 @@ public final class Reconciler {
      */
     boolean perform(RegisteredCluster cluster, List<Action> actions) {
         for (Action action : actions) {
-            if (action instanceof Action.CommitRoles record) {
-                lastRuns = List.of();
-                if (!commits.tryTake(context.moment())) {
-                    loop.sleep(CommitBudget.INTERVAL);
+            switch (action) {
+                case Action.CommitRoles record -> {
+                    lastRuns = List.of();
+                    if (!commits.tryTake(context.moment())) {
+                        loop.sleep(CommitBudget.INTERVAL);
+                        return true;
+                    }
+                    loop.await(
+                            new Call.Commit(new Command.SetRoleState(
+                                    alias, cluster.revision().value(), record.state())),
+                            done -> {
+                                if (done.value()) {
+                                    logChanges(cluster, record.state());
+                                }
+                            },
+                            Duration.ZERO);
                     return true;
                 }
-                loop.await(
-                        new Call.Commit(new Command.SetRoleState(
-                                alias, cluster.revision().value(), record.state())),
-                        done -> {
-                            if (done.value()) {
-                                logChanges(cluster, record.state());
-                            }
-                        },
-                        Duration.ZERO);
-                return true;
-            } else if (action instanceof Action.ReadDisabledEvents read) {
-                Scope asked = scope;
-                context.call(
-                        new Call.Inspect<>(alias, read.server(), new Inspection.ReadDisabledEvents()),
-                        events -> events.value()
-                                .result()
-                                .filter(unused -> Objects.equals(asked, scope))
-                                .ifPresent(memory::setDisabledEvents));
-            } else if (action instanceof Action.ReadPurged read
-                    && memory.purged().begin(read)) {
-                context.call(new Call.Inspect<>(alias, read.server(), new Inspection.ReadPurged()), result -> {
-                    memory.purged().completed(read, result);
-                    loop.hurry();
-                });
-            } else {
-                rebuildJobs.perform(action);
+                case Action.ReadDisabledEvents read -> {
+                    Scope asked = scope;
+                    context.call(
+                            new Call.Inspect<>(alias, read.server(), new Inspection.ReadDisabledEvents()),
+                            events -> events.value()
+                                    .result()
+                                    .filter(unused -> Objects.equals(asked, scope))
+                                    .ifPresent(memory::setDisabledEvents));
+                }
+                case Action.ReadPurged read
+                when memory.purged().begin(read) ->
+                    context.call(new Call.Inspect<>(alias, read.server(), new Inspection.ReadPurged()), result -> {
+                        memory.purged().completed(read, result);
+                        loop.hurry();
+                    });
+                default -> rebuildJobs.perform(action);
             }
         }
         return false;
@@ -355,11 +357,12 @@ public final class Reconciler {
                     "Protection of " + alias + " changed: "
                             + switch (next.protection()) {
                                 case PROTECTED -> "the semi-sync replicas have every write of " + master;
-                                case UNPROTECTED -> "no automatic failover until the semi-sync replicas have every write of "
-                                        + master;
+                                case UNPROTECTED ->
+                                    "no automatic failover until the semi-sync replicas have every write of " + master;
                                 case COMMITTING_ALONE -> master + " gets no semi-sync ACKs, and commits alone";
-                                case RELEASING_COMMITS -> "commits on " + master
-                                        + " hang although the replicas have them; disconnecting its clients";
+                                case RELEASING_COMMITS ->
+                                    "commits on " + master
+                                            + " hang although the replicas have them; disconnecting its clients";
                             });
         }
     }

@@ -37,12 +37,14 @@ public final class SpentMeasures {
     public void onProbe(RegisteredCluster cluster, HostPort server, ServerStatus status) {
         if (context.isLeader() && firstSpent(cluster, server, status).isPresent() && busy.add(server)) {
             // a deposed leader, or one that still replays its log, does not know the cause of a newer measure
-            context.call(new Call.Barrier(), isCurrent -> context.state()
-                    .clusters()
-                    .get(alias)
-                    .filter(unused -> isCurrent.value())
-                    .flatMap(current -> firstSpent(current, server, status))
-                    .ifPresentOrElse(measure -> lift(server, measure), () -> busy.remove(server)));
+            context.call(
+                    new Call.Barrier(),
+                    isCurrent -> context.state()
+                            .clusters()
+                            .get(alias)
+                            .filter(unused -> isCurrent.value())
+                            .flatMap(current -> firstSpent(current, server, status))
+                            .ifPresentOrElse(measure -> lift(server, measure), () -> busy.remove(server)));
         }
     }
 
@@ -58,19 +60,19 @@ public final class SpentMeasures {
         boolean isServing = isMaster && status.isWritable();
         return switch (measure) {
             case COMMIT_WATCH -> !policy.isLossless();
-                // otherwise the watch, or any node's BlockedCommits, lowers it
+            // otherwise the watch, or any node's BlockedCommits, lowers it
             case LOGIN_GATE -> !policy.isLossless() || !status.isSemiSyncMaster();
-                // an old master keeps it, because it must get no ACK
-            case REPLICA_BAR -> !policy.isLossless()
-                    || (isMaster
-                            ? cluster.roles().all(ServerState::hasVanished).isEmpty()
-                            : !status.sources().isEmpty());
-            case COMMIT_BLOCK -> !policy.isAutomatic()
-                    || !status.sources().isEmpty()
-                    || (isServing && !policy.isLossless());
-                // a clone relies on it
-            case PERSISTED_FENCE -> isServing
-                    || (!policy.isAutomatic() && !cluster.roles().isOutOfService(server));
+            // an old master keeps it, because it must get no ACK
+            case REPLICA_BAR ->
+                !policy.isLossless()
+                        || (isMaster
+                                ? cluster.roles().all(ServerState::hasVanished).isEmpty()
+                                : !status.sources().isEmpty());
+            case COMMIT_BLOCK ->
+                !policy.isAutomatic() || !status.sources().isEmpty() || (isServing && !policy.isLossless());
+            // a clone relies on it
+            case PERSISTED_FENCE ->
+                isServing || (!policy.isAutomatic() && !cluster.roles().isOutOfService(server));
         };
     }
 

@@ -42,13 +42,16 @@ final class TableScans {
         Scan scan = new Scan(
                 status.runId(), context.moment().plus(probeInterval.get().multipliedBy(MIN_INTERVALS)));
         last.put(server, scan);
-        context.call(new Call.Inspect<>(cluster.alias(), server, new Inspection.ReadTables()), result -> result.value()
-                .result()
-                .ifPresent(tables -> last.replace(
-                        server,
-                        scan,
-                        new Scan(
-                                scan.runId(), scan.next().plus(tables.scanTime().multipliedBy(REST_FACTOR))))));
+        context.call(
+                new Call.Inspect<>(cluster.alias(), server, new Inspection.ReadTables()),
+                result -> result.value()
+                        .result()
+                        .ifPresent(tables -> last.replace(
+                                server,
+                                scan,
+                                new Scan(
+                                        scan.runId(),
+                                        scan.next().plus(tables.scanTime().multipliedBy(REST_FACTOR))))));
     }
 
     /** Without automatic failover, the tables matter only as a cause of errant transactions. */

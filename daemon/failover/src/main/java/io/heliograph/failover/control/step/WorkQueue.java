@@ -100,8 +100,9 @@ public final class WorkQueue {
 
     /** Discards the waiting tasks of a cluster. */
     public void cancel(String alias) {
-        lanes.values().forEach(lane -> lane.tasks.values().removeIf(task -> task.alias()
-                .equals(alias)));
+        lanes.values()
+                .forEach(lane ->
+                        lane.tasks.values().removeIf(task -> task.alias().equals(alias)));
         laneOf.entrySet().removeIf(each -> !each.getValue().tasks.containsKey(each.getKey()));
     }
 

@@ -25,13 +25,13 @@ public final class BinlogClients {
     /** While a connection has not settled. */
     private static final Duration SHORT_INTERVAL = Duration.ofSeconds(5);
 
-    private static final String MYSQL =
-            """
+    private static final String MYSQL = """
             select user as name, left(host, char_length(host) - locate(':', reverse(host))) as client, time as seconds
               from {schema}.processlist where command like 'Binlog Dump%' limit 100""";
 
     private static final String POSTGRES = "select usename as name, coalesce(host(client_addr), 'localhost') as client,"
-            + " extract(epoch from now() - backend_start)::int as seconds from " + StatusQueries.POSTGRES_STANDBYS + " limit 100";
+            + " extract(epoch from now() - backend_start)::int as seconds from " + StatusQueries.POSTGRES_STANDBYS
+            + " limit 100";
 
     /**
      * @param host an IP address or a host name, as the server claims
@@ -65,10 +65,14 @@ public final class BinlogClients {
         Listing last = listings.get(server);
         if (status.replicas() == 0) {
             forget(server);
-        } else if (last == null || last.count() != status.replicas() || System.nanoTime() - last.nanos() >= interval(last, status).toNanos()) {
+        } else if (last == null
+                || last.count() != status.replicas()
+                || System.nanoTime() - last.nanos() >= interval(last, status).toNanos()) {
             Listing asked = new Listing(of(server), status.replicas(), System.nanoTime());
             listings.put(server, asked);
-            var unused = read(connection, status).thenAccept(found -> listings.replace(server, asked, new Listing(found, asked.count(), asked.nanos())));
+            var unused = read(connection, status)
+                    .thenAccept(
+                            found -> listings.replace(server, asked, new Listing(found, asked.count(), asked.nanos())));
         }
     }
 
@@ -80,13 +84,15 @@ public final class BinlogClients {
     }
 
     CompletableFuture<List<Client>> read(SqlConnection connection, ServerStatus status) {
-        return connection.query(BlockedWriteQueries.withSchema(query, status)).thenApply(rows -> rows.stream()
-                .limit(100)
-                .map(row -> new Client(
-                        ServerText.name(row.getOrDefault("name", "")),
-                        ServerText.name(row.getOrDefault("client", "")),
-                        StatusQueries.number(row, "seconds", 0)))
-                .toList());
+        return connection
+                .query(BlockedWriteQueries.withSchema(query, status))
+                .thenApply(rows -> rows.stream()
+                        .limit(100)
+                        .map(row -> new Client(
+                                ServerText.name(row.getOrDefault("name", "")),
+                                ServerText.name(row.getOrDefault("client", "")),
+                                StatusQueries.number(row, "seconds", 0)))
+                        .toList());
     }
 
     void forget(HostPort server) {

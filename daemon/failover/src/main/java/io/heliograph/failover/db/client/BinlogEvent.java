@@ -82,13 +82,14 @@ record BinlogEvent(ByteBuf bytes) {
     @Nullable
     Gtid gtid() throws ServerError {
         return switch (type()) {
-            case GTID -> new Gtid(
-                    uuid(bytes.slice(BODY + 1, UUID_BYTES)), bytes.getLongLE(BODY + 1 + UUID_BYTES), false);
+            case GTID ->
+                new Gtid(uuid(bytes.slice(BODY + 1, UUID_BYTES)), bytes.getLongLE(BODY + 1 + UUID_BYTES), false);
             case TAGGED_GTID -> taggedGtid(bytes.duplicate().skipBytes(BODY));
-            case MARIADB_GTID -> new Gtid(
-                    bytes.getUnsignedIntLE(BODY + Long.BYTES) + "-" + bytes.getUnsignedIntLE(SERVER_ID),
-                    bytes.getLongLE(BODY),
-                    true);
+            case MARIADB_GTID ->
+                new Gtid(
+                        bytes.getUnsignedIntLE(BODY + Long.BYTES) + "-" + bytes.getUnsignedIntLE(SERVER_ID),
+                        bytes.getLongLE(BODY),
+                        true);
             default -> null;
         };
     }
@@ -152,9 +153,10 @@ record BinlogEvent(ByteBuf bytes) {
     Progress advance(Progress before, boolean hasChecksum) {
         return switch (type()) {
             case GTID, TAGGED_GTID -> Progress.ANNOUNCED;
-            case MARIADB_GTID -> (bytes.getByte(BODY + Long.BYTES + Integer.BYTES) & STANDALONE) == 0
-                    ? Progress.OPEN
-                    : Progress.ANNOUNCED;
+            case MARIADB_GTID ->
+                (bytes.getByte(BODY + Long.BYTES + Integer.BYTES) & STANDALONE) == 0
+                        ? Progress.OPEN
+                        : Progress.ANNOUNCED;
             case XID, XA_PREPARE, TRANSACTION_PAYLOAD -> Progress.COMPLETE;
             case QUERY -> afterStatement(before, statement(hasChecksum));
             case MARIADB_COMPRESSED_QUERY -> afterStatement(before, ""); // a commit is too short to be compressed

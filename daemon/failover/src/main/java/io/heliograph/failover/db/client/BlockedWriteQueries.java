@@ -1,6 +1,5 @@
 package io.heliograph.failover.db.client;
 
-import java.util.stream.Stream;
 import static io.heliograph.failover.db.client.StatusQueries.number;
 
 import io.heliograph.failover.db.CommitStall;
@@ -13,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out why a MySQL or MariaDB master commits nothing. Runs on the event loop of the probes. */
@@ -30,8 +30,7 @@ final class BlockedWriteQueries {
      *
      * <p>DDL and maintenance statements can wait for a lock that lets the applications write, so they do not count.
      */
-    private static final String WAITING_WRITES =
-            """
+    private static final String WAITING_WRITES = """
             select lower(state) as state, count(*) as clients, max(time) as seconds
               from (select state, time, lower(substring_index(ltrim(left(coalesce(info, ''), 100)), ' ', 1)) as verb
                       from {schema}.processlist
@@ -52,8 +51,7 @@ final class BlockedWriteQueries {
      * The seconds for which the oldest committing transaction had run before the commits stopped, but at most one for
      * each of its rows. Copying its events into the binary log takes less time than writing them did.
      */
-    private static final String EXTRA_SECONDS =
-            """
+    private static final String EXTRA_SECONDS = """
             select max(least(cast(trx_rows_modified as signed),
                 timestampdiff(second, trx_started, convert_tz(now(), @@session.time_zone, 'SYSTEM')) - {seconds})) as seconds
               from information_schema.innodb_trx
@@ -73,7 +71,9 @@ final class BlockedWriteQueries {
         long now = System.nanoTime();
         if (!stall.observe(status, now)) {
             if (hasPerformanceSchema(status) && status.isWritable() && stall.isWarmUpDue(status, now)) {
-                Stream.concat(Stream.of("select 1 from performance_schema.processlist limit 0"), status.flavor().fullDiskQuery(0).stream())
+                Stream.concat(
+                                Stream.of("select 1 from performance_schema.processlist limit 0"),
+                                status.flavor().fullDiskQuery(0).stream())
                         .forEach(connection::query);
             }
             return CompletableFuture.completedFuture(status);

@@ -40,20 +40,17 @@ final class CatalogQueries {
 
     private static final Set<String> TIMEOUT_ERRORS = Set.of("1969", "3024");
 
-    private static final String SCHEMAS =
-            """
+    private static final String SCHEMAS = """
             select schema_name as name from information_schema.schemata where cast(schema_name as binary) > x'%s'
             order by cast(schema_name as binary) limit %d""";
 
     /** Other nodes send this text, too. */
-    private static final String RUNNING_DDL =
-            """
+    private static final String RUNNING_DDL = """
             select 1 from information_schema.processlist where user <> substring_index(user(), '@', 1)
             and lower(left(info, 1000)) regexp '(create|replace|drop)[[:space:]]+(database|schema)' limit 1""";
 
     /** With only these columns, neither product opens a table. BLACKHOLE and FEDERATED store no rows. */
-    private static final String TABLES =
-            """
+    private static final String TABLES = """
             /*M! set statement group_concat_max_len = 4096, max_statement_time = %d for */
             select /*+ max_execution_time(%d) set_var(group_concat_max_len = 4096) */ engine as engine, count(*) as total,
               group_concat(table_schema, '.', table_name order by table_schema, table_name separator 0x0a) as names

@@ -42,8 +42,7 @@ final class CommitWatch {
      * Holds a login while its user has a session in a commit, until any commit gets an ACK. Refuses it after three
      * seconds. It needs no node to let logins in again, and any other error lets them pass.
      */
-    private static final String GATE =
-            """
+    private static final String GATE = """
             begin not atomic
               declare pauses int default 0;
               declare is_held bool default true;
@@ -62,8 +61,7 @@ final class CommitWatch {
               if is_held then
                 signal sqlstate '08004' set message_text = 'heliograph: commits of this user wait for a semi-sync ACK';
               end if;
-            end"""
-                    .formatted(WaitingCommits.IS_OWN_USER, Fencing.IS_COMMITTING);
+            end""".formatted(WaitingCommits.IS_OWN_USER, Fencing.IS_COMMITTING);
 
     /** The operator's global settings must not break the gate. */
     private static final String RAISE_GATE = InitConnect.GATE.set(
@@ -94,8 +92,7 @@ final class CommitWatch {
               end while;
               if polls is not null and %2$s then %4$s; end if;
               do release_lock(%1$s);
-            end"""
-                    .formatted(LOCK, InitConnect.GATE.position(), RAISE_GATE, InitConnect.GATE.remove());
+            end""".formatted(LOCK, InitConnect.GATE.position(), RAISE_GATE, InitConnect.GATE.remove());
 
     private final HostPort server;
     private final Supplier<CompletableFuture<ServerSession>> adminLogin;
@@ -135,6 +132,7 @@ final class CommitWatch {
         login.thenCompose(open -> open.send(WATCH)).whenComplete((rows, failure) -> ended(login, begin, failure));
     }
 
+    @SuppressWarnings("ReferenceEquality") // the same attempt
     private synchronized void ended(CompletableFuture<ServerSession> login, long begin, @Nullable Throwable failure) {
         if (login != session) {
             return;

@@ -24,16 +24,14 @@ final class CopyQueries {
      * {@code pid} is 0 after a restart. The state stays "In Progress" from the end of the copy until that restart, and
      * forever after a crash.
      */
-    private static final String LAST_CLONE =
-            """
+    private static final String LAST_CLONE = """
             select unix_timestamp(begin_time) as id, pid as pid, state as state, error_no as error,
                 (select sum(data) from performance_schema.clone_progress) as bytes,
                 (select sum(estimate) from performance_schema.clone_progress) as total
             from performance_schema.clone_status where destination = 'LOCAL INSTANCE'""";
 
     /** An account with a role may have the privilege through it. */
-    private static final String DONOR_ACCOUNTS =
-            """
+    private static final String DONOR_ACCOUNTS = """
             select u.host as host, @@global.mandatory_roles <> ''
                 or exists (select 1 from mysql.global_grants g where g.user = u.user and g.host = u.host and g.priv = 'BACKUP_ADMIN')
                 or exists (select 1 from mysql.role_edges r where r.to_user = u.user and r.to_host = u.host) as granted

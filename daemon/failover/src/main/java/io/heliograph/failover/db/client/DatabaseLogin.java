@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * @param tls null for connections without TLS
  * @param trustsKeys whether a MySQL server may get the password although its certificate or RSA key is unverified
  */
-public record DatabaseLogin(String user, String password, @Nullable DatabaseTls tls, boolean trustsKeys) {
+public record DatabaseLogin(
+        String user, String password, @Nullable DatabaseTls tls, boolean trustsKeys) {
     boolean has(DatabaseTls.Mode mode) {
         return tls != null && tls.mode() == mode;
     }

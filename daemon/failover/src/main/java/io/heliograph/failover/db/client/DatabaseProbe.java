@@ -63,8 +63,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private static final int STALL_FACTOR = 2;
 
     /** The hosts that replicas connect from, in the column {@code client}. */
-    static final String MYSQL_REPLICA_HOSTS =
-            """
+    static final String MYSQL_REPLICA_HOSTS = """
             select left(host, char_length(host) - locate(':', reverse(host))) as client
             from information_schema.processlist where command like 'Binlog Dump%'""";
 
@@ -72,13 +71,11 @@ public final class DatabaseProbe implements AutoCloseable {
      * Each query needs different privileges, and may fail. A {@code client} row has only the replica's host, not its
      * port.
      */
-    private static final List<String> MYSQL_REPLICAS = List.of(
-            "show /*M! slave hosts */ /*!80022 replicas */",
-            """
+    private static final List<String> MYSQL_REPLICAS =
+            List.of("show /*M! slave hosts */ /*!80022 replicas */", """
             select other.member_host as Host, other.member_port as Port
             from performance_schema.replication_group_members other join performance_schema.replication_group_members self
-            on self.member_id = @@global.server_uuid and self.member_role = 'PRIMARY' and other.member_id <> self.member_id""",
-            MYSQL_REPLICA_HOSTS);
+            on self.member_id = @@global.server_uuid and self.member_role = 'PRIMARY' and other.member_id <> self.member_id""", MYSQL_REPLICA_HOSTS);
 
     private static final List<String> POSTGRES_REPLICAS = List.of(
             "select coalesce(host(client_addr), 'localhost') as client from " + StatusQueries.POSTGRES_STANDBYS);
@@ -533,7 +530,8 @@ public final class DatabaseProbe implements AutoCloseable {
     private CompletableFuture<SqlConnection> connect(HostPort server, Logins allowed) {
         DatabaseLogin login = allowed.at(server);
         if (login == null) {
-            return CompletableFuture.failedFuture(new CancellationException("no administrator has named this server, or it lies in an admitted range and this node has no ca"));
+            return CompletableFuture.failedFuture(new CancellationException(
+                    "no administrator has named this server, or it lies in an admitted range and this node has no ca"));
         }
         DatabaseLogin withoutTls = new DatabaseLogin(login.user(), login.password(), null, login.trustsKeys());
         return address(server.host())

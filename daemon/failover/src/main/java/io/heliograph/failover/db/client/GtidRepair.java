@@ -21,8 +21,7 @@ record GtidRepair(AdminSession admin) {
      * off. It gives the applier five seconds to start. A running applier has no time limit, because the mode is checked
      * again when its transaction commits.
      */
-    private static final String SUSPEND_STRICT_MODE =
-            """
+    private static final String SUSPEND_STRICT_MODE = """
             begin not atomic
               declare polls bigint default 0;
               declare exit handler for sqlexception begin set global gtid_strict_mode = 1; resignal; end;

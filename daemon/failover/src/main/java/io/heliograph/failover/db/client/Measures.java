@@ -15,22 +15,20 @@ final class Measures {
     private static final String FENCE_MARK = "'do ''fenced by heliograph'';'";
 
     /** An expression for the {@link ServerStatus#settings} of the measures that are on, as words {@code key=value}. */
-    static final String SETTINGS =
-            """
+    static final String SETTINGS = """
             concat_ws(' ', if(%s, '%s=1', null), if(%s, concat('%s=', %s), null)
               /*M! , if(is_used_lock(%s), '%s=1', null) */
               /*!80000 , (select '%s=1' from performance_schema.persisted_variables
-                          where variable_name = 'init_replica' and locate(%s, variable_value) limit 1) */)"""
-                    .formatted(
-                            InitConnect.GATE.position(),
-                            Measure.LOGIN_GATE.key(),
-                            InitConnect.BAR.position(),
-                            Measure.REPLICA_BAR.key(),
-                            InitConnect.BAR.label(8),
-                            CommitWatch.LOCK,
-                            Measure.COMMIT_WATCH.key(),
-                            Measure.PERSISTED_FENCE.key(),
-                            FENCE_MARK);
+                          where variable_name = 'init_replica' and locate(%s, variable_value) limit 1) */)""".formatted(
+                    InitConnect.GATE.position(),
+                    Measure.LOGIN_GATE.key(),
+                    InitConnect.BAR.position(),
+                    Measure.REPLICA_BAR.key(),
+                    InitConnect.BAR.label(8),
+                    CommitWatch.LOCK,
+                    Measure.COMMIT_WATCH.key(),
+                    Measure.PERSISTED_FENCE.key(),
+                    FENCE_MARK);
 
     private static final String END_WATCH = "kill coalesce(is_used_lock(" + CommitWatch.LOCK + "), 0)";
 
@@ -66,22 +64,24 @@ final class Measures {
     /** The status shows the measure for as long as it has an effect, so that any node completes an interrupted lift. */
     static List<String> statementsToLift(Measure measure, ServerStatus status) {
         return switch (measure) {
-                // a fenced master has kept its semi-sync as the commit block
-            case COMMIT_WATCH -> status.isWritable() || !status.sources().isEmpty()
-                    ? List.of(END_WATCH)
-                    : List.of("set global rpl_semi_sync_master_enabled = 0", END_WATCH);
+            // a fenced master has kept its semi-sync as the commit block
+            case COMMIT_WATCH ->
+                status.isWritable() || !status.sources().isEmpty()
+                        ? List.of(END_WATCH)
+                        : List.of("set global rpl_semi_sync_master_enabled = 0", END_WATCH);
             case LOGIN_GATE -> List.of(InitConnect.GATE.remove());
             case REPLICA_BAR -> List.of(InitConnect.BAR.remove());
-            case COMMIT_BLOCK -> List.of(
-                    "set global rpl_semi_sync_master_enabled = 0, global rpl_semi_sync_master_timeout = "
-                            + Measure.operatorsTimeoutMillis(status));
-            case PERSISTED_FENCE -> List.of(
-                    "reset persist if exists super_read_only",
-                    "set persist init_replica = replace(@@global.init_replica, " + FENCE_MARK + ", '')",
-                    // the operator's own statements stay persisted, because they may have been before
-                    "set @undo = if(@@global.init_replica = '', 'reset persist if exists init_replica', 'do 0')",
-                    "prepare undo_fence from @undo",
-                    "execute undo_fence");
+            case COMMIT_BLOCK ->
+                List.of("set global rpl_semi_sync_master_enabled = 0, global rpl_semi_sync_master_timeout = "
+                        + Measure.operatorsTimeoutMillis(status));
+            case PERSISTED_FENCE ->
+                List.of(
+                        "reset persist if exists super_read_only",
+                        "set persist init_replica = replace(@@global.init_replica, " + FENCE_MARK + ", '')",
+                        // the operator's own statements stay persisted, because they may have been before
+                        "set @undo = if(@@global.init_replica = '', 'reset persist if exists init_replica', 'do 0')",
+                        "prepare undo_fence from @undo",
+                        "execute undo_fence");
         };
     }
 }

@@ -113,55 +113,51 @@ public final class MySqlAdmin implements AutoCloseable {
     private Object dispatch(
             Operation<?> next, Function<HostPort, ServerStatus> lastStatus, Function<HostPort, SourceTls> replicaTls)
             throws ServerError, IOException {
-        if (next instanceof Operation.Demote) {
-            events.disable();
-            return fencing.demote();
-        } else if (next instanceof Operation.Fence fence) {
-            return fencing.fence(fence.blocksAllUsers());
-        } else if (next instanceof Operation.BlockCommits) {
-            Measures.blockCommits(admin);
-        } else if (next instanceof Operation.PersistFence) {
-            Measures.persistFence(admin);
-        } else if (next instanceof Operation.BarReplicas bar) {
-            return new DumpThreads(admin, probe).bar(bar, replication.get());
-        } else if (next instanceof Operation.KillDumpThread kill) {
-            return new DumpThreads(admin, probe).kill(kill);
-        } else if (next instanceof Operation.DisconnectClients) {
-            fencing.disconnectWhileWriting();
-        } else if (next instanceof Operation.StopReceiver stop) {
-            stopReceiver(stop.keepsAcks());
-        } else if (next instanceof Operation.StartReceiver) {
-            start(true, false);
-        } else if (next instanceof Operation.AdmitReceiver admit) {
-            new RefusedReceiver(admin, admit.source()).admit();
-        } else if (next instanceof Operation.StartApplier) {
-            start(false, true);
-        } else if (next instanceof Operation.StopClone) {
-            MySqlClone.stop(admin);
-        } else if (next instanceof Operation.Promote promote) {
-            return promote(promote);
-        } else if (next instanceof Operation.Repoint repoint) {
-            repoint(repoint, lastStatus.apply(repoint.source()), replicaTls.apply(repoint.source()));
-        } else if (next instanceof Operation.DisableEvents) {
-            events.disableOnReplica();
-        } else if (next instanceof Operation.SetReadOnly) {
-            admin.change(fencing.readOnly());
-        } else if (next instanceof Operation.ConfigureReplica replica) {
-            configureReplica(replica);
-        } else if (next instanceof Operation.ConfigureMaster master) {
-            admin.set(settings().masterAssignments(master.requiredAcks(), master.ackTimeoutMillis()));
-        } else if (next instanceof Operation.SetSemiSync semiSync) {
-            admin.set(admin.last().semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
-        } else if (next instanceof Operation.WriteMarker) {
-            return admin.writeNoOp();
-        } else if (next instanceof Operation.InjectEmptyTransactions cover) {
-            new GtidRepair(admin).cover(cover.gtids());
-        } else if (next instanceof Operation.StartApplierPast past) {
-            new GtidRepair(admin).startApplierPast(past.gtids());
-        } else if (next instanceof Operation.FindCommittingClient) {
-            return fencing.findCommittingClient();
-        } else {
-            return events.enable(((Operation.EnableEvents) next).disabled());
+        switch (next) {
+            case Operation.Demote _ -> {
+                events.disable();
+                return fencing.demote();
+            }
+            case Operation.Fence fence -> {
+                return fencing.fence(fence.blocksAllUsers());
+            }
+            case Operation.BlockCommits _ -> Measures.blockCommits(admin);
+            case Operation.PersistFence _ -> Measures.persistFence(admin);
+            case Operation.BarReplicas bar -> {
+                return new DumpThreads(admin, probe).bar(bar, replication.get());
+            }
+            case Operation.KillDumpThread kill -> {
+                return new DumpThreads(admin, probe).kill(kill);
+            }
+            case Operation.DisconnectClients _ -> fencing.disconnectWhileWriting();
+            case Operation.StopReceiver stop -> stopReceiver(stop.keepsAcks());
+            case Operation.StartReceiver _ -> start(true, false);
+            case Operation.AdmitReceiver admit -> new RefusedReceiver(admin, admit.source()).admit();
+            case Operation.StartApplier _ -> start(false, true);
+            case Operation.StopClone _ -> MySqlClone.stop(admin);
+            case Operation.Promote promote -> {
+                return promote(promote);
+            }
+            case Operation.Repoint repoint ->
+                repoint(repoint, lastStatus.apply(repoint.source()), replicaTls.apply(repoint.source()));
+            case Operation.DisableEvents _ -> events.disableOnReplica();
+            case Operation.SetReadOnly _ -> admin.change(fencing.readOnly());
+            case Operation.ConfigureReplica replica -> configureReplica(replica);
+            case Operation.ConfigureMaster master ->
+                admin.set(settings().masterAssignments(master.requiredAcks(), master.ackTimeoutMillis()));
+            case Operation.SetSemiSync semiSync ->
+                admin.set(admin.last().semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
+            case Operation.WriteMarker _ -> {
+                return admin.writeNoOp();
+            }
+            case Operation.InjectEmptyTransactions cover -> new GtidRepair(admin).cover(cover.gtids());
+            case Operation.StartApplierPast past -> new GtidRepair(admin).startApplierPast(past.gtids());
+            case Operation.FindCommittingClient _ -> {
+                return fencing.findCommittingClient();
+            }
+            default -> {
+                return events.enable(((Operation.EnableEvents) next).disabled());
+            }
         }
         return true;
     }

@@ -201,19 +201,16 @@ public final class MySqlClone implements AutoCloseable {
     private String explain(ServerError refusal) {
         return refusal.getMessage()
                 + switch (refusal.code()) {
-                    case "1142",
-                            "1193",
-                            "1227",
-                            "1524" -> "; the doctor command, with --rebuild, lists what is missing";
-                    case "3862" -> "; the user " + donor.login().user() + " must be able to log in to "
-                            + donor.address() + " from " + admin.address().host()
-                            + ", and needs BACKUP_ADMIN";
+                    case "1142", "1193", "1227", "1524" ->
+                        "; the doctor command, with --rebuild, lists what is missing";
+                    case "3862" ->
+                        "; the user " + donor.login().user() + " must be able to log in to "
+                                + donor.address() + " from " + admin.address().host()
+                                + ", and needs BACKUP_ADMIN";
                     case "3864", "3865", "3866" -> "; choose another donor with --donor";
-                    case "3867",
-                            "3868",
-                            "3869",
-                            "3870" -> "; configure both servers alike: performance_schema.clone_status on "
-                            + admin.address() + " names the difference";
+                    case "3867", "3868", "3869", "3870" ->
+                        "; configure both servers alike: performance_schema.clone_status on " + admin.address()
+                                + " names the difference";
                     case "3634" -> "; wait until the other clone has ended";
                     default -> "; the error log of " + admin.address() + " has the details";
                 };

@@ -293,23 +293,28 @@ final class MySqlConnection extends SqlConnection {
 
     private void logIn(ChannelHandlerContext connected, int sequence, ByteBuf message) throws ServerError {
         int first = message.readUnsignedByte();
-        if (first == OK) {
-            step = Step.IDLE;
-            if (!loggedIn.complete(this)) {
-                close(); // an anonymous account has accepted an abandoned login
+        switch (first) {
+            case OK -> {
+                step = Step.IDLE;
+                if (!loggedIn.complete(this)) {
+                    close(); // an anonymous account has accepted an abandoned login
+                }
             }
-        } else if (first == EOF) {
-            send(connected, sequence + 1, connected.alloc().buffer().writeBytes(switchMethod(connected, message)));
-        } else if (first == MORE_DATA) {
-            int next = message.getUnsignedByte(message.readerIndex());
-            if (next == FULL_LOGIN) {
-                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(fullLogin(connected)));
-            } else if (next == '-' && isKeyRequested && message.readableBytes() < MAX_KEY) {
-                isKeyRequested = false; // one key for each login
-                byte[] encrypted = encryptedPassword(readRest(message));
-                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encrypted));
+            case EOF ->
+                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(switchMethod(connected, message)));
+            case MORE_DATA -> {
+                int next = message.getUnsignedByte(message.readerIndex());
+                if (next == FULL_LOGIN) {
+                    send(connected, sequence + 1, connected.alloc().buffer().writeBytes(fullLogin(connected)));
+                } else if (next == '-' && isKeyRequested && message.readableBytes() < MAX_KEY) {
+                    isKeyRequested = false; // one key for each login
+                    byte[] encrypted = encryptedPassword(readRest(message));
+                    send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encrypted));
+                }
+                // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no
+                // response
             }
-            // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no response
+            default -> {}
         }
     }
 

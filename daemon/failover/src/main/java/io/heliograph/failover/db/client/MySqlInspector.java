@@ -40,8 +40,7 @@ public final class MySqlInspector implements AutoCloseable {
      * {@code information_schema.user_privileges} omits roles. Bit 33 of {@code access} is {@code READ_ONLY ADMIN}
      * (MariaDB, {@code sql/privilege.h}).
      */
-    private static final String PRIVILEGED_USERS =
-            """
+    private static final String PRIVILEGED_USERS = """
             with recursive holder (name) as (
                 select user from mysql.global_priv where cast(json_value(priv, '$.access') as unsigned) >> 33 & 1
                 union select m.user from mysql.roles_mapping m join holder h on m.role = h.name)
@@ -55,8 +54,7 @@ public final class MySqlInspector implements AutoCloseable {
      * The process list names no account, so all accounts of one user name count as one. A client on the Unix socket has
      * no port. MariaDB's installer lets everyone write to the schema {@code test}.
      */
-    private static final String WRITERS =
-            """
+    private static final String WRITERS = """
             with recursive writer (name) as (
                 select cast(user as binary(512)) from (
                     select user from mysql.user where 'Y' in (insert_priv, update_priv, delete_priv)
@@ -107,33 +105,44 @@ public final class MySqlInspector implements AutoCloseable {
             return missingPrivileges(false);
         }
         admin.status(); // the other inspections depend on the flavor
-        if (inspection instanceof Inspection.ReadTables) {
-            return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
-        } else if (inspection instanceof Inspection.ReadMissingAccounts read) {
-            return replicationAccounts().missing(replication.get(), read);
-        } else if (inspection instanceof Inspection.ReadPurged) {
-            return purged();
-        } else if (inspection instanceof Inspection.DisconnectWriters) {
-            return disconnectWriters();
-        } else if (inspection instanceof Inspection.Lift lift) {
-            Measures.lift(admin, lift.measure());
-            return true;
-        } else if (inspection instanceof Inspection.IsSending) {
-            return new WaitingCommits(admin).isSending();
-        } else if (inspection instanceof Inspection.DisconnectWaitingUsers) {
-            return new WaitingCommits(admin).disconnectUsers();
-        } else if (inspection instanceof Inspection.DisconnectStalledCommits) {
-            return new WaitingCommits(admin).disconnectStalled();
-        } else if (inspection instanceof Inspection.RequestAck) {
-            return new WaitingCommits(admin).requestAck();
-        } else if (inspection instanceof Inspection.ReadPrivilegedUsers) {
-            return privilegedClients(Duration.ofMillis(50)).stream()
-                    .map(Client::user)
-                    .distinct()
-                    .sorted()
-                    .toList();
+        switch (inspection) {
+            case Inspection.ReadTables _ -> {
+                return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
+            }
+            case Inspection.ReadMissingAccounts read -> {
+                return replicationAccounts().missing(replication.get(), read);
+            }
+            case Inspection.ReadPurged _ -> {
+                return purged();
+            }
+            case Inspection.DisconnectWriters _ -> {
+                return disconnectWriters();
+            }
+            case Inspection.Lift lift -> {
+                Measures.lift(admin, lift.measure());
+                return true;
+            }
+            case Inspection.IsSending _ -> {
+                return new WaitingCommits(admin).isSending();
+            }
+            case Inspection.DisconnectWaitingUsers _ -> {
+                return new WaitingCommits(admin).disconnectUsers();
+            }
+            case Inspection.DisconnectStalledCommits _ -> {
+                return new WaitingCommits(admin).disconnectStalled();
+            }
+            case Inspection.RequestAck _ -> {
+                return new WaitingCommits(admin).requestAck();
+            }
+            case Inspection.ReadPrivilegedUsers _ -> {
+                return privilegedClients(Duration.ofMillis(50)).stream()
+                        .map(Client::user)
+                        .distinct()
+                        .sorted()
+                        .toList();
+            }
+            default -> throw new IllegalArgumentException("unknown inspection " + inspection);
         }
-        throw new IllegalArgumentException("unknown inspection " + inspection);
     }
 
     /** Searches the binary logs for about 15 seconds at most. A failure is part of the result. */

@@ -30,8 +30,7 @@ final class StatusQueries {
      * MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which
      * reveals restarts.
      */
-    static final String MYSQL_STATUS =
-            """
+    static final String MYSQL_STATUS = """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
                 @@global.max_connections as max_connections, {measures} as measures
             /*M! , @@global.gtid_current_pos as position,
@@ -74,15 +73,13 @@ final class StatusQueries {
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
                   where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions', 'tx', 'times')
                     or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use', 'Threads_connected'))
-                  as counters */"""
-                    .replace("{measures}", Measures.SETTINGS);
+                  as counters */""".replace("{measures}", Measures.SETTINGS);
 
     /**
      * Group Replication: returns the primary while a majority of the members is online, or this member if it has left
      * the group.
      */
-    private static final String MYSQL_GROUP =
-            """
+    private static final String MYSQL_GROUP = """
             select member_id, member_host, member_port, member_state, @@global.server_uuid as uuid
             from performance_schema.replication_group_members
             where member_state = 'OFFLINE' or member_role = 'PRIMARY' and 2 * (select count(*) from performance_schema.replication_group_members
@@ -148,13 +145,11 @@ final class StatusQueries {
      * The WAL senders that serve standbys. That of a logical subscriber has a database, and {@code pg_receivewal}
      * reports what it has written, but replays nothing.
      */
-    static final String POSTGRES_STANDBYS =
-            """
+    static final String POSTGRES_STANDBYS = """
             pg_stat_replication where state in ('streaming', 'catchup') and (replay_lsn is not null or write_lsn is null)
                 and pid not in (select pid from pg_stat_activity where datid is not null)""";
 
-    private static final String POSTGRES_STATUS =
-            """
+    private static final String POSTGRES_STATUS = """
             select not pg_is_in_recovery() as writable, pg_has_role('pg_read_all_stats', 'usage') as may_read, r.status, r.sender_host, r.sender_port,
                    case when pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn() then 0
                         else round(extract(epoch from now() - pg_last_xact_replay_timestamp())) end as lag,
@@ -165,8 +160,7 @@ final class StatusQueries {
                         else left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline,
                    coalesce(case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
                         else pg_current_wal_flush_lsn() end, '0/0') - '0/0' as position
-            from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true"""
-                    .replace("{standbys}", POSTGRES_STANDBYS);
+            from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""".replace("{standbys}", POSTGRES_STANDBYS);
 
     private static final Pattern CONNECTION_ID = Pattern.compile("[0-9]{1,18}");
 

@@ -26,8 +26,7 @@ record WaitingCommits(AdminSession admin) {
             where command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Daemon', 'Killed')
               and (%1$s or not %2$s and user in (
                 select distinct user from information_schema.processlist where command <> 'Killed' and %1$s))
-            order by %3$s, %1$s limit %4$d"""
-                    .formatted(Fencing.IS_COMMITTING, IS_OWN_USER, Fencing.WAITS_FOR_ACK, Fencing.MAX_CLIENTS);
+            order by %3$s, %1$s limit %4$d""".formatted(Fencing.IS_COMMITTING, IS_OWN_USER, Fencing.WAITS_FOR_ACK, Fencing.MAX_CLIENTS);
 
     /** All that could still commit. MariaDB shows a cancelled commit as killed, although its client is connected. */
     private static final String SESSIONS_OF_STALLED_SERVER =
@@ -35,8 +34,7 @@ record WaitingCommits(AdminSession admin) {
             select id as id from information_schema.processlist
              where %1$s or not %2$s and user <> 'system user' and (state = 'Waiting for backup lock'
                    or id in (select trx_mysql_thread_id from information_schema.innodb_trx))
-             order by %3$s, command = 'Killed' limit %4$d"""
-                    .formatted(Fencing.IS_COMMITTING, IS_OWN_USER, Fencing.WAITS_FOR_ACK, 10 * Fencing.MAX_CLIENTS);
+             order by %3$s, command = 'Killed' limit %4$d""".formatted(Fencing.IS_COMMITTING, IS_OWN_USER, Fencing.WAITS_FOR_ACK, 10 * Fencing.MAX_CLIENTS);
 
     /** Carries out {@link Inspection.IsSending}. */
     boolean isSending() throws ServerError, IOException {

@@ -18,11 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ErrantStatementsTest {
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '~',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
                     flush privileges                              | flush privileges
                     use `shop`; /* secret */ analyze table `a`, b | use shop; analyze table `a`, b
                     /*!40000 ALTER TABLE t DISABLE KEYS           | ALTER TABLE t DISABLE KEYS

@@ -91,8 +91,11 @@ class HostileRequestsTest {
                 SavedFile file = new SavedFile(directory)) {
             expectNoSecret("probe", script, server -> probe.probeOnce(server).join());
             expectNoSecret("admin", script, server -> new AdminSession(server, probe, true).status());
-            expectNoSecret("save", script, server -> new ErrantTransactions(server, LOGIN, timeout, timeout)
-                    .save(GtidSet.parse("0-1:1"), file));
+            expectNoSecret(
+                    "save",
+                    script,
+                    server ->
+                            new ErrantTransactions(server, LOGIN, timeout, timeout).save(GtidSet.parse("0-1:1"), file));
         }
         expectNoSecret("store", script, server -> readStore("jdbc:mariadb://" + server + "/kv"));
     }

@@ -23,11 +23,7 @@ class ReplicationErrorsTest {
     }
 
     @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '"',
-            textBlock =
-                    """
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
             1236  | Got fatal error 1236 from master when reading data from binary log: '%s'
             1236  | Schwerer Fehler 1236: '%s vom Master beim Lesen des binären Logs
             1236  | 从二进制日志读取数据时，从master遇到致命错误1236：'%s'

@@ -247,31 +247,36 @@ public final class Faults {
             case BREAK_APPLIER -> now(() -> server.setApplierBroken(true), () -> repairApplier(server));
             case STOP_REPLICATION -> stopReplication(server);
             case PURGE_BINARY_LOGS -> once(() -> purge(server));
-            case SLOW_RECEIVER -> now(
-                    () -> server.setReceiveLag(any(List.of(200L, 1_000L, 8_000L))), () -> server.setReceiveLag(0));
+            case SLOW_RECEIVER ->
+                now(() -> server.setReceiveLag(any(List.of(200L, 1_000L, 8_000L))), () -> server.setReceiveLag(0));
             case LONG_STATEMENT -> toggle(server::setLongStatement);
-            case UNRELIABLE_STATEMENTS -> toggle(isOn ->
-                    sim.interference = (target, statement) -> isOn ? interference() : Simulation.Interference.NONE);
+            case UNRELIABLE_STATEMENTS ->
+                toggle(isOn ->
+                        sim.interference = (target, statement) -> isOn ? interference() : Simulation.Interference.NONE);
             case DISTANT_SERVER -> toggle(isOn -> sim.distanceMillis[server.index()] = isOn ? 40 : 0);
             case IDLE_APPLICATIONS -> toggle(isOn -> sim.applications.isIdle = isOn);
             case CUT_REPLICATION -> sim.network.cut(host, Network.host(sim.master()));
             case ISOLATE_SERVER -> sim.network.isolate(List.of(host));
             case HIDE_SERVER_FROM_NODE -> sim.network.cut(host, Network.host(node));
             case HIDE_SERVER_FROM_NODES -> sim.network.cut(List.of(host), nodes);
-            case ISOLATE_SERVER_WITH_APPLICATION -> sim.network.isolate(
-                    List.of(host, Network.application(sim.network.dataCentreOf(host))));
+            case ISOLATE_SERVER_WITH_APPLICATION ->
+                sim.network.isolate(List.of(host, Network.application(sim.network.dataCentreOf(host))));
             case ONE_WAY_TO_SERVER -> sim.network.cutOneWay(host, Network.host(node));
-            case ONE_WAY_BETWEEN_NODES -> random.nextBoolean()
-                    ? toggle(isOn -> node.dropsInboundQueries = isOn)
-                    : toggle(isOn -> node.dropsOutboundQueries = isOn);
+            case ONE_WAY_BETWEEN_NODES ->
+                random.nextBoolean()
+                        ? toggle(isOn -> node.dropsInboundQueries = isOn)
+                        : toggle(isOn -> node.dropsOutboundQueries = isOn);
             case ISOLATE_DATA_CENTRE -> sim.network.isolateDataCentre(sim.network.dataCentreOf(host));
             case KILL_DATA_CENTRE -> killDataCentre(sim.network.dataCentreOf(host));
             case KILL_NODE -> now(node::kill, node::start);
             case FREEZE_NODE -> now(node::freeze, node::thaw);
             case ISOLATE_NODE -> sim.network.isolate(List.of(Network.host(node)));
-            case SEPARATE_NODE_FROM_GROUP -> sim.network.cut(
-                    List.of(Network.host(node)),
-                    nodes.stream().filter(each -> each != Network.host(node)).toList());
+            case SEPARATE_NODE_FROM_GROUP ->
+                sim.network.cut(
+                        List.of(Network.host(node)),
+                        nodes.stream()
+                                .filter(each -> each != Network.host(node))
+                                .toList());
             case CHANGE_LEADER -> once(() -> sim.log.elect(any(sim.nodes)));
             case SLOW_FOLLOWER -> toggle(isOn -> node.applyLagMillis = isOn ? any(List.of(100L, 2_000L)) : 0);
             case UNKNOWN_OUTCOMES -> toggle(isOn -> sim.log.responseLoss = isOn ? .3 : 0);

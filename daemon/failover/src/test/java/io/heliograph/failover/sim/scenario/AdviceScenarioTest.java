@@ -86,8 +86,10 @@ class AdviceScenarioTest extends Scenario {
         heliograph("abort orders");
         sim.servers.all().forEach(each -> each.setApplierBlocked(false));
 
-        sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
-                .contains("read_only"));
+        sim.expectAlways(
+                "the master is to stay read-only",
+                REACTION_MILLIS,
+                () -> !safeCommand().contains("read_only"));
         assertThat(sim.cluster().isReparenting())
                 .as("the aborted failover has started again")
                 .isFalse();
@@ -107,8 +109,10 @@ class AdviceScenarioTest extends Scenario {
         db1.restart(true);
         db1.setTruncatesAtRecovery(false); // as if its disk had lost them: no setting reveals that
 
-        sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
-                .contains("read_only"));
+        sim.expectAlways(
+                "the master is to stay read-only",
+                REACTION_MILLIS,
+                () -> !safeCommand().contains("read_only"));
         assertThat(lastResort()).isEqualTo("heliograph failover orders");
     }
 
@@ -327,8 +331,10 @@ class AdviceScenarioTest extends Scenario {
 
         heliograph("publish orders " + db2.address() + " --force");
 
-        sim.expectAlways("the relay log is to stay", REACTION_MILLIS, () -> !safeCommand()
-                .contains("reset replica all"));
+        sim.expectAlways(
+                "the relay log is to stay",
+                REACTION_MILLIS,
+                () -> !safeCommand().contains("reset replica all"));
         assertThat(lastResort()).contains("reset replica all");
     }
 
@@ -347,8 +353,10 @@ class AdviceScenarioTest extends Scenario {
 
         db1.beginReadOnly();
 
-        sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
-                .contains("read_only"));
+        sim.expectAlways(
+                "the master is to stay read-only",
+                REACTION_MILLIS,
+                () -> !safeCommand().contains("read_only"));
         assertThat(safeCommand()).isEqualTo("heliograph failover orders");
         runShownCommand();
         last.setApplierBlocked(false);
@@ -364,8 +372,11 @@ class AdviceScenarioTest extends Scenario {
         sim.run(REACTION_MILLIS);
 
         Remedy expected = Advice.repairApplier(Simulation.ALIAS, last.address());
-        sim.expectAlways("the advice is to correct the row", REACTION_MILLIS, () -> sim.status().conditions().stream()
-                .anyMatch(each -> each.remedy().equals(expected)));
+        sim.expectAlways(
+                "the advice is to correct the row",
+                REACTION_MILLIS,
+                () -> sim.status().conditions().stream()
+                        .anyMatch(each -> each.remedy().equals(expected)));
     }
 
     @Test

@@ -98,8 +98,10 @@ class BlockedWritesScenarioTest extends Scenario {
         for (SimNode restarted : sim.nodes) {
             restarted.restart();
 
-            sim.expectAlways("the condition stays", 10_000, () -> sim.nodes.stream()
-                    .allMatch(node -> node == restarted || showsCondition(node)));
+            sim.expectAlways(
+                    "the condition stays",
+                    10_000,
+                    () -> sim.nodes.stream().allMatch(node -> node == restarted || showsCondition(node)));
         }
     }
 

@@ -255,8 +255,10 @@ class CandidateScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, hasDeadReplica ? 4 : 3));
         if (hasDeadReplica) {
             sim.db(3).kill();
-            sim.expect("db3 has left the semi-sync set", 20_000, () -> !stateOf(sim.db(3))
-                    .isInSemiSyncSet());
+            sim.expect(
+                    "db3 has left the semi-sync set",
+                    20_000,
+                    () -> !stateOf(sim.db(3)).isInSemiSyncSet());
         }
         leaveOnlyALaggingCandidate(5_000);
 

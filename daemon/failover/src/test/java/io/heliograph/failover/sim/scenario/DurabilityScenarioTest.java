@@ -293,8 +293,10 @@ class DurabilityScenarioTest extends Scenario {
             each.restart(false);
         }
 
-        sim.expectAlways("no server is writable", 2 * KnownServers.GRACE_MILLIS, () -> sim.writable()
-                .isEmpty());
+        sim.expectAlways(
+                "no server is writable",
+                2 * KnownServers.GRACE_MILLIS,
+                () -> sim.writable().isEmpty());
         assertThat(sim.status().message()).contains("may have lost acknowledged commits");
     }
 
@@ -419,15 +421,20 @@ class DurabilityScenarioTest extends Scenario {
         assertThat(stateOf(db1).isUnchecked()).isTrue();
         heliograph("failover orders --candidate db1:3306 --force");
         expectMaster(db1, 20_000);
-        sim.expect("db1 has reused the GTIDs", 10_000, () -> db2.transactions().stream()
-                .allMatch(each -> each.number() <= db1.transactions().size()));
+        sim.expect(
+                "db1 has reused the GTIDs",
+                10_000,
+                () -> db2.transactions().stream()
+                        .allMatch(each -> each.number() <= db1.transactions().size()));
 
         db2.restart(true);
         sim.run(10_000);
 
         assertThat(stateOf(db2).isDiverged()).isTrue();
-        assertThat(sim.log.state().history().all()).last().satisfies(failover -> assertThat(failover.outcome())
-                .isEqualTo(new LossOutcome.Lost(db2.missingOn(db1).size())));
+        assertThat(sim.log.state().history().all())
+                .last()
+                .satisfies(failover -> assertThat(failover.outcome())
+                        .isEqualTo(new LossOutcome.Lost(db2.missingOn(db1).size())));
     }
 
     @Test

@@ -138,9 +138,11 @@ class FencingScenarioTest extends Scenario {
 
         sim.expectAlways("db1 is writable", 30_000, db1::isWritable);
         assertThat(sim.nodes.get(0).status().readiness())
-                .isInstanceOfSatisfying(Readiness.Blocked.class, blocked -> assertThat(blocked.blockers())
-                        .extracting(Blocker::kind)
-                        .containsExactly(Blocker.Kind.NO_QUORUM));
+                .isInstanceOfSatisfying(
+                        Readiness.Blocked.class,
+                        blocked -> assertThat(blocked.blockers())
+                                .extracting(Blocker::kind)
+                                .containsExactly(Blocker.Kind.NO_QUORUM));
     }
 
     @Test

@@ -56,9 +56,10 @@ class HookScenarioTest extends Scenario {
     }
 
     private void expectCommand(String command) {
-        sim.expect("the status shows " + command, 25_000, () -> SimOperator.commandsOf(
-                        sim.status().worst().remedy())
-                .contains("heliograph " + command));
+        sim.expect(
+                "the status shows " + command,
+                25_000,
+                () -> SimOperator.commandsOf(sim.status().worst().remedy()).contains("heliograph " + command));
     }
 
     // ---- switchover
@@ -702,9 +703,10 @@ class HookScenarioTest extends Scenario {
         expectRunning(PRE_PROMOTE);
         sim.run(15_000);
 
-        sim.expectAlways("the status names the hook", 60_000, () -> sim.status()
-                .message()
-                .contains("pre-promote hook failed"));
+        sim.expectAlways(
+                "the status names the hook",
+                60_000,
+                () -> sim.status().message().contains("pre-promote hook failed"));
     }
 
     @Test
@@ -713,8 +715,10 @@ class HookScenarioTest extends Scenario {
         db1.kill();
         sim.expect("the hook is shown", 10_000, () -> lastResort().endsWith("--skip-hooks"));
 
-        sim.expectAlways("a command is offered", SimHooks.TIMEOUT_MILLIS + 3_000, () -> lastResort()
-                .contains("--force"));
+        sim.expectAlways(
+                "a command is offered",
+                SimHooks.TIMEOUT_MILLIS + 3_000,
+                () -> lastResort().contains("--force"));
 
         assertThat(lastResort()).endsWith("--force");
     }

@@ -148,13 +148,16 @@ class LeaderChangeScenarioTest extends Scenario {
         start(Setup.asynchronous(MYSQL, 3));
         SimNode old = sim.leader();
         heliograph("switchover orders --candidate db2:3306");
-        sim.expect("it knows the candidate", 5_000, () -> old.state()
-                .clusters()
-                .get(Simulation.ALIAS)
-                .orElseThrow()
-                .master()
-                .address()
-                .equals(db2.address()));
+        sim.expect(
+                "it knows the candidate",
+                5_000,
+                () -> old.state()
+                        .clusters()
+                        .get(Simulation.ALIAS)
+                        .orElseThrow()
+                        .master()
+                        .address()
+                        .equals(db2.address()));
         old.freeze();
         sim.network.cut(List.of(0), List.of(1, 2));
         sim.expect(

@@ -114,8 +114,10 @@ class LossOutcomeScenarioTest extends Scenario {
         db1.kill();
         expectFailover();
 
-        assertThat(change().outcome()).isInstanceOfSatisfying(LossOutcome.Lost.class, lost -> assertThat(lost.atLeast())
-                .isBetween(1L, (long) sim.safety.lostWrites()));
+        assertThat(change().outcome())
+                .isInstanceOfSatisfying(
+                        LossOutcome.Lost.class,
+                        lost -> assertThat(lost.atLeast()).isBetween(1L, (long) sim.safety.lostWrites()));
         expectAlarmUntilAcknowledged();
     }
 
@@ -243,8 +245,10 @@ class LossOutcomeScenarioTest extends Scenario {
                 .history()
                 .lastReplacing(Simulation.ALIAS, db2.address())
                 .orElseThrow();
-        assertThat(change.outcome()).isInstanceOfSatisfying(LossOutcome.Lost.class, lost -> assertThat(lost.atLeast())
-                .isBetween(1L, (long) sim.safety.lostWrites()));
+        assertThat(change.outcome())
+                .isInstanceOfSatisfying(
+                        LossOutcome.Lost.class,
+                        lost -> assertThat(lost.atLeast()).isBetween(1L, (long) sim.safety.lostWrites()));
     }
 
     @Test

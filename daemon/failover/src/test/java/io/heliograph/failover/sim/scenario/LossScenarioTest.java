@@ -289,9 +289,11 @@ class LossScenarioTest extends Scenario {
         restartBehindLastReplica(db1);
         sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
         last.kill();
-        sim.expect("the log knows the holder", 10_000, () -> Stream.ofNullable(
-                        sim.cluster().roles().master().lostCommits())
-                .anyMatch(lost -> lost.possibleHolders().contains(last.address())));
+        sim.expect(
+                "the log knows the holder",
+                10_000,
+                () -> Stream.ofNullable(sim.cluster().roles().master().lostCommits())
+                        .anyMatch(lost -> lost.possibleHolders().contains(last.address())));
         byte[] early = sim.log.backup();
         resumeByHand(db1);
         sim.expect("db1 reuses the GTID", 30_000, () -> stateOf(last).isUnchecked());

@@ -79,9 +79,12 @@ class LostProtectionScenarioTest extends Scenario {
 
         last.setReceiveLag(60_000);
         sim.expect("the condition", 20_000, () -> sim.status().has(Condition.NEIGHBOUR_ACKS));
-        sim.expectAlways("it is critical", 30_000, () -> sim.status().conditions().stream()
-                .anyMatch(each ->
-                        each.kind() == Condition.NEIGHBOUR_ACKS && each.severity() == Condition.Severity.CRITICAL));
+        sim.expectAlways(
+                "it is critical",
+                30_000,
+                () -> sim.status().conditions().stream()
+                        .anyMatch(each -> each.kind() == Condition.NEIGHBOUR_ACKS
+                                && each.severity() == Condition.Severity.CRITICAL));
         last.setReceiveLag(0);
 
         sim.expect("its end", 5_000, () -> !sim.status().has(Condition.NEIGHBOUR_ACKS));

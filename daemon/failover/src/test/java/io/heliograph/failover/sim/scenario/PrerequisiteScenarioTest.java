@@ -262,8 +262,11 @@ class PrerequisiteScenarioTest extends Scenario {
     }
 
     private void expectViolationOn(SimServer server) {
-        sim.expect("a condition names " + server, 10_000, () -> sim.status().conditions().stream()
-                .anyMatch(each -> each.kind() == Condition.UNMET_PREREQUISITE
-                        && server.address().equals(each.server())));
+        sim.expect(
+                "a condition names " + server,
+                10_000,
+                () -> sim.status().conditions().stream()
+                        .anyMatch(each -> each.kind() == Condition.UNMET_PREREQUISITE
+                                && server.address().equals(each.server())));
     }
 }

@@ -86,8 +86,11 @@ class PrivilegesScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         sim.servers.all().forEach(server -> server.lacksReplicationAccount = true);
 
-        sim.expect("every node shows it", 65_000, () -> sim.nodes.stream()
-                .allMatch(node -> Objects.requireNonNull(node.status()).has(Condition.FAILOVER_UNAVAILABLE)));
+        sim.expect(
+                "every node shows it",
+                65_000,
+                () -> sim.nodes.stream()
+                        .allMatch(node -> Objects.requireNonNull(node.status()).has(Condition.FAILOVER_UNAVAILABLE)));
 
         assertThat(ready().warningMessages())
                 .anyMatch(warning -> warning.contains(last.address() + " could not replicate"))

@@ -422,7 +422,9 @@ class ProductionScenarioTest extends Scenario {
 
         last.transferEndsAt = sim.now() + 20_000;
 
-        sim.expectAlways("no alarm", 22_000, () -> sim.nodes.stream()
-                .noneMatch(node -> node.status().has(Condition.WRITES_BLOCKED)));
+        sim.expectAlways(
+                "no alarm",
+                22_000,
+                () -> sim.nodes.stream().noneMatch(node -> node.status().has(Condition.WRITES_BLOCKED)));
     }
 }

@@ -220,7 +220,10 @@ class RepairScenarioTest extends Scenario {
 
         last.restart(true);
 
-        sim.expect("the advice", 20_000, () -> sim.status().conditions().stream()
-                .anyMatch(each -> each.remedy().equals(Advice.applyOutOfOrder("orders", last.address()))));
+        sim.expect(
+                "the advice",
+                20_000,
+                () -> sim.status().conditions().stream()
+                        .anyMatch(each -> each.remedy().equals(Advice.applyOutOfOrder("orders", last.address()))));
     }
 }

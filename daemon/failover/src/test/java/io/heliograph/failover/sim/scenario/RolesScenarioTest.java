@@ -360,9 +360,10 @@ class RolesScenarioTest extends Scenario {
         assertThat(awaitText(Condition.PURGED_TRANSACTIONS, 15_000))
                 .contains("heliograph rebuild orders " + last.address());
         heliograph("rebuild orders " + last.address());
-        sim.expect("the cluster is healthy", 30_000, () -> sim.status()
-                .conditions()
-                .isEmpty());
+        sim.expect(
+                "the cluster is healthy",
+                30_000,
+                () -> sim.status().conditions().isEmpty());
     }
 
     @Test
@@ -729,8 +730,9 @@ class RolesScenarioTest extends Scenario {
         assertThat(awaitText(Condition.REPLICATION_STOPPED, 15_000))
                 .contains("heliograph rebuild orders " + last.address());
         heliograph("rebuild orders " + last.address());
-        sim.expect("the cluster is healthy", 30_000, () -> sim.status()
-                .conditions()
-                .isEmpty());
+        sim.expect(
+                "the cluster is healthy",
+                30_000,
+                () -> sim.status().conditions().isEmpty());
     }
 }

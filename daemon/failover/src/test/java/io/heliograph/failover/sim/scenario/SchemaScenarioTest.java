@@ -87,9 +87,10 @@ class SchemaScenarioTest extends Scenario {
     }
 
     private void expectComparison(SimServer server) {
-        sim.expect(server + " is compared", 90_000, () -> missingOn(server)
-                .runId()
-                .equals(server.status().runId()));
+        sim.expect(
+                server + " is compared",
+                90_000,
+                () -> missingOn(server).runId().equals(server.status().runId()));
     }
 
     private void changeLeader() {

@@ -439,8 +439,9 @@ class SemiSyncScenarioTest extends Scenario {
 
     static Stream<Arguments> restarts() {
         return Stream.of(MARIADB, MYSQL)
-                .flatMap(version -> Stream.of(true, false).flatMap(isStrict -> Stream.of(300, 3_000, 20_000)
-                        .map(downMillis -> Arguments.of(version, isStrict, downMillis))));
+                .flatMap(version -> Stream.of(true, false)
+                        .flatMap(isStrict -> Stream.of(300, 3_000, 20_000)
+                                .map(downMillis -> Arguments.of(version, isStrict, downMillis))));
     }
 
     @ParameterizedTest

@@ -115,8 +115,10 @@ class SettingsScenarioTest extends Scenario {
     // ---- semi-sync with an ordinary timeout
 
     private void expectSemiSyncByRole(long timeoutMillis) {
-        sim.expect("the servers have the settings of their roles", 30_000, () -> liveness.difference()
-                .isEmpty());
+        sim.expect(
+                "the servers have the settings of their roles",
+                30_000,
+                () -> liveness.difference().isEmpty());
         assertThat(sim.master().ackTimeoutMillis()).isEqualTo(timeoutMillis);
     }
 

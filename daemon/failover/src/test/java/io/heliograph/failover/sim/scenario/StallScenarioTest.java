@@ -59,8 +59,10 @@ class StallScenarioTest extends Scenario {
         db1.kill();
 
         expectNoFailover(earliestMillis);
-        sim.expect("the failover starts", latestMillis - earliestMillis, () -> sim.cluster()
-                .isReparenting());
+        sim.expect(
+                "the failover starts",
+                latestMillis - earliestMillis,
+                () -> sim.cluster().isReparenting());
     }
 
     private Runnable cutNodesFromMaster() {
@@ -203,8 +205,9 @@ class StallScenarioTest extends Scenario {
 
         assertThat(sim.status().message()).doesNotContain("blocked");
         sim.run(100);
-        assertThat(sim.nodes).anySatisfy(node -> assertThat(node.status().message())
-                .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s"));
+        assertThat(sim.nodes)
+                .anySatisfy(node -> assertThat(node.status().message())
+                        .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s"));
     }
 
     @Test

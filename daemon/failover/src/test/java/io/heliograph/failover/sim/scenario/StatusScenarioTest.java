@@ -49,8 +49,9 @@ class StatusScenarioTest extends Scenario {
         sim.network.cut(Network.host(sim.leader()), Network.host(db2));
         sim.run(12_000);
 
-        assertThat(sim.status().conditions()).isNotEmpty().noneMatch(each -> lastResortOf(each.remedy())
-                .contains("failover"));
+        assertThat(sim.status().conditions())
+                .isNotEmpty()
+                .noneMatch(each -> lastResortOf(each.remedy()).contains("failover"));
     }
 
     @Test

@@ -116,37 +116,28 @@ public enum DraftFormat {
     }
 
     private Message convertOwnFields(Message draft) {
-        switch (draft) {
-            case CommandsProto.WithdrawMaster command -> {
-                return command.toBuilder().setBlanksKeys(true).build();
-            }
-            case CommandsProto.BeginReparent command -> {
-                return command.toBuilder().setBlanksKeys(true).build();
-            }
-            case ClusterSettings settings -> {
-                return settings.toBuilder()
+        return switch (draft) {
+            case CommandsProto.WithdrawMaster command ->
+                command.toBuilder().setBlanksKeys(true).build();
+            case CommandsProto.BeginReparent command ->
+                command.toBuilder().setBlanksKeys(true).build();
+            case ClusterSettings settings ->
+                settings.toBuilder()
                         .setPolicy(policy(settings.getPolicy(), settings.getServersList(), settings.getPlacement()))
                         .build();
-            }
-            case RegisteredCluster cluster -> {
-                return cluster(cluster);
-            }
+            case RegisteredCluster cluster -> cluster(cluster);
             case RoleState roles
-            when isDraft(roles) -> {
+            when isDraft(roles) ->
                 // not without a sign of the draft: level 1's servers would all become declared stopped
-                return roles(roles);
-            }
+                roles(roles);
             case MeasuredLoss loss
-            when isDraft(loss) -> {
-                return loss.toBuilder()
+            when isDraft(loss) ->
+                loss.toBuilder()
                         .setFinding(LossFinding.LOSS_FINDING_UNKNOWN)
                         .setIsExact(false)
                         .build();
-            }
-            default -> {
-                return draft;
-            }
-        }
+            default -> draft;
+        };
     }
 
     private RegisteredCluster cluster(RegisteredCluster draft) {

@@ -139,6 +139,7 @@ public final class Bench implements AutoCloseable {
                             part,
                             () -> FailoverBench.measure(
                                     report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
+                case "evacuation" -> runs.put(part, () -> measureEvacuation(report, Math.min(most, 100)));
                 case "capacity" -> runs.put(part, () -> measureCapacity(report, most));
                 case "etcd" -> runs.put(part, () -> measureEtcd(report, counts[0], publishes));
                 case "kubernetes" -> runs.put(part, () -> measureKubernetes(report, counts[0], publishes));
@@ -172,6 +173,12 @@ public final class Bench implements AutoCloseable {
     private static void measureWork(Report report) throws Exception {
         try (MonitoringBench bench = new MonitoringBench(report, 1)) {
             bench.measureWork();
+        }
+    }
+
+    private static void measureEvacuation(Report report, int count) throws Exception {
+        try (MonitoringBench fleet = new MonitoringBench(report, count)) {
+            fleet.measureEvacuation();
         }
     }
 

@@ -225,6 +225,8 @@ final class FakeServer {
             return source == null ? NO_ROW : Map.of("heartbeat_period", "0.250", "heartbeats", heartbeats());
         } else if (sql.startsWith("select get_lock") || sql.startsWith("select release_lock")) {
             return Map.of("done", "1");
+        } else if (sql.startsWith("select user as name") && !replicas.isEmpty()) {
+            return Map.of("name", "any", "client", replicas.keySet().iterator().next(), "seconds", "3600");
         } else if (sql.startsWith("show grants")) {
             return Map.of("grants", "GRANT ALL PRIVILEGES ON *.* TO `any`@`%`");
         } else if (sql.startsWith("select current_role") || sql.startsWith("select current_user")) {

@@ -10,12 +10,15 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.NoResponseException;
+import io.heliograph.it.servers.Documentation;
+import io.heliograph.it.servers.TestDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
@@ -94,8 +97,10 @@ final class MonitoringBench implements AutoCloseable {
     void measureCpu() throws Exception {
         progress("resting for " + 4 * REST.toSeconds() + " s");
         Thread.sleep(3 * REST.toMillis());
+        long entries = work().logEntries();
         Bench.measureRest(
                 report, bench.leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
+        report.add("… log entries meanwhile", Long.toString(work().logEntries() - entries));
         databases.order(Order.STOP_REPLICATION, 0, count);
         progress("resting for " + 6 * REST.toSeconds() + " s with a condition in each cluster");
         Thread.sleep(5 * REST.toMillis());
@@ -154,6 +159,38 @@ final class MonitoringBench implements AutoCloseable {
         databases.order(Order.PROMOTE, single.length, count);
         double all = secondsUntilPublished(started, count);
         report.add("… " + (count - single.length) + " at once", all, bench.rawPublish(count, Writes.KEYS));
+    }
+
+    /** Runs the manual's loop twice for a data centre that has all masters, and fails unless each moves once. */
+    void measureEvacuation() throws Exception {
+        apply(true, (cluster, number) -> FakeDatabases.address(cluster, number) + "@dc" + number);
+        awaitProtected();
+        try (TestDirectory directory = TestDirectory.create("evacuation")) {
+            for (String title : List.of("evacuating " + count + " clusters", "… and again")) {
+                long started = System.nanoTime();
+                ProcessBuilder loop = new ProcessBuilder(
+                                "sh", "-ec", Documentation.block("docs/how-to/fleet.md", "Evacuate"))
+                        .directory(directory.path().toFile())
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT);
+                loop.environment().put("PATH", Distribution.script().getParent() + ":" + System.getenv("PATH"));
+                loop.environment()
+                        .put("HELIOGRAPH_ENDPOINTS", bench.leader().httpUri().toString());
+                int exitCode = loop.start().waitFor();
+                report.add(title, Report.format(seconds(started)));
+
+                List<String> moved = bench.leader()
+                        .get("/v1/history?limit=1000")
+                        .orThrow()
+                        .valueStream()
+                        .filter(change -> change.path("kind").asText().equals("switchover"))
+                        .map(change -> change.path("alias").asText())
+                        .toList();
+                if (exitCode != 0 || moved.size() != count || Set.copyOf(moved).size() != count) {
+                    throw new IllegalStateException("exit code " + exitCode + ", and " + moved.size() + " switchovers");
+                }
+            }
+        }
     }
 
     /** What the nodes have asked of the servers and of the Raft log, without their probes. */

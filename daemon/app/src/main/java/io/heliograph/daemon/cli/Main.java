@@ -232,20 +232,12 @@ public final class Main extends ClientCommand {
     }
 
     private static CliException explain(Exception failure) {
-        switch (failure) {
-            case CliException known -> {
-                return known;
-            }
-            case ConfigurationException _ -> {
-                return CliException.usage(String.valueOf(failure.getMessage()));
-            }
-            case StartupException startup -> {
-                return new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
-            }
-            default -> {
-                return CliException.refused("unexpected error: " + failure);
-            }
-        }
+        return switch (failure) {
+            case CliException known -> known;
+            case ConfigurationException _ -> CliException.usage(String.valueOf(failure.getMessage()));
+            case StartupException startup -> new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
+            default -> CliException.refused("unexpected error: " + failure);
+        };
     }
 
     private static int invalidUsage(ParameterException failure, Console console) {

@@ -45,18 +45,12 @@ public final class StartupException extends Exception {
             }
         }
         String message = String.valueOf(failure.getMessage());
-        switch (failure) {
-            case CorruptLogException _ -> {
-                return new StartupException(FailStop.CORRUPTED_DATA, message, failure);
-            }
-            case NotBootstrappedException _ -> {
-                return new StartupException(FailStop.NOT_BOOTSTRAPPED, message, failure);
-            }
+        return switch (failure) {
+            case CorruptLogException _ -> new StartupException(FailStop.CORRUPTED_DATA, message, failure);
+            case NotBootstrappedException _ -> new StartupException(FailStop.NOT_BOOTSTRAPPED, message, failure);
             case RuntimeException bug -> throw bug;
-            default -> {
-                return new StartupException(1, context + message, failure);
-            }
-        }
+            default -> new StartupException(1, context + message, failure);
+        };
     }
 
     private static StartupException accessDenied(AccessDeniedException denied, Path dataDir) {

@@ -204,24 +204,15 @@ final class Binder {
 
     /** The files that a value and its blocks name, in the keys that {@code isWanted} accepts. */
     static Stream<Path> files(String key, @Nullable Object value, Predicate<String> isWanted) {
-        switch (value) {
-            case Path file -> {
-                return isWanted.test(key) ? Stream.of(file) : Stream.of();
-            }
-            case Map<?, ?> map -> {
-                return files(key, map.values(), isWanted);
-            }
-            case Collection<?> items -> {
-                return items.stream().flatMap(item -> files(key, item, isWanted));
-            }
-            case Record block -> {
-                return Stream.of(block.getClass().getRecordComponents())
+        return switch (value) {
+            case Path file -> isWanted.test(key) ? Stream.of(file) : Stream.of();
+            case Map<?, ?> map -> files(key, map.values(), isWanted);
+            case Collection<?> items -> items.stream().flatMap(item -> files(key, item, isWanted));
+            case Record block ->
+                Stream.of(block.getClass().getRecordComponents())
                         .flatMap(each -> files(nameOf(each), valueOf(each, block), isWanted));
-            }
-            default -> {
-                return Stream.of();
-            }
-        }
+            default -> Stream.of();
+        };
     }
 
     static Object valueOf(RecordComponent component, Object read) {

@@ -136,23 +136,17 @@ final class IncomingMessages {
         if (request.term() < raft.getTerm()) {
             return response(false, raft.log().last().index());
         }
-        switch (message) {
-            case AppendRequest append -> {
-                return append(append);
-            }
-            case InstallRequest part -> {
-                return install(part).thenApply(isOk -> new Response(0, isOk, raft.getCommitIndex()));
-            }
-            case VoteRequest vote -> {
-                return response(grantsVote(vote), 0);
-            }
+        return switch (message) {
+            case AppendRequest append -> append(append);
+            case InstallRequest part -> install(part).thenApply(isOk -> new Response(0, isOk, raft.getCommitIndex()));
+            case VoteRequest vote -> response(grantsVote(vote), 0);
             case TransferRequest _ -> {
                 LOG.info("The leader transfers leadership to this node");
                 raft.transition(Role.CANDIDATE);
-                return response(true, 0);
+                yield response(true, 0);
             }
             default -> throw new IllegalArgumentException("not a Raft request: " + message);
-        }
+        };
     }
 
     private static CompletableFuture<Response> response(boolean isOk, long lastIndex) {

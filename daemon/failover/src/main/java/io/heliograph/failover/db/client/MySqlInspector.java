@@ -105,44 +105,27 @@ public final class MySqlInspector implements AutoCloseable {
             return missingPrivileges(false);
         }
         admin.status(); // the other inspections depend on the flavor
-        switch (inspection) {
-            case Inspection.ReadTables _ -> {
-                return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
-            }
-            case Inspection.ReadMissingAccounts read -> {
-                return replicationAccounts().missing(replication.get(), read);
-            }
-            case Inspection.ReadPurged _ -> {
-                return purged();
-            }
-            case Inspection.DisconnectWriters _ -> {
-                return disconnectWriters();
-            }
+        return switch (inspection) {
+            case Inspection.ReadTables _ -> CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
+            case Inspection.ReadMissingAccounts read -> replicationAccounts().missing(replication.get(), read);
+            case Inspection.ReadPurged _ -> purged();
+            case Inspection.DisconnectWriters _ -> disconnectWriters();
             case Inspection.Lift lift -> {
                 Measures.lift(admin, lift.measure());
-                return true;
+                yield true;
             }
-            case Inspection.IsSending _ -> {
-                return new WaitingCommits(admin).isSending();
-            }
-            case Inspection.DisconnectWaitingUsers _ -> {
-                return new WaitingCommits(admin).disconnectUsers();
-            }
-            case Inspection.DisconnectStalledCommits _ -> {
-                return new WaitingCommits(admin).disconnectStalled();
-            }
-            case Inspection.RequestAck _ -> {
-                return new WaitingCommits(admin).requestAck();
-            }
-            case Inspection.ReadPrivilegedUsers _ -> {
-                return privilegedClients(Duration.ofMillis(50)).stream()
+            case Inspection.IsSending _ -> new WaitingCommits(admin).isSending();
+            case Inspection.DisconnectWaitingUsers _ -> new WaitingCommits(admin).disconnectUsers();
+            case Inspection.DisconnectStalledCommits _ -> new WaitingCommits(admin).disconnectStalled();
+            case Inspection.RequestAck _ -> new WaitingCommits(admin).requestAck();
+            case Inspection.ReadPrivilegedUsers _ ->
+                privilegedClients(Duration.ofMillis(50)).stream()
                         .map(Client::user)
                         .distinct()
                         .sorted()
                         .toList();
-            }
             default -> throw new IllegalArgumentException("unknown inspection " + inspection);
-        }
+        };
     }
 
     /** Searches the binary logs for about 15 seconds at most. A failure is part of the result. */

@@ -52,6 +52,9 @@
     <tests.timeout>15m</tests.timeout>
     <tests.limits>-Djunit.jupiter.execution.timeout.default=${tests.timeout} -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
+    <!-- Tests block in CompletableFuture's default pool, which has one thread on two cores. -->
+    <tests.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=32</tests.pool>
+
     <!-- Overrides of outdated transitive dependencies -->
     <netty.version>4.2.22.Final</netty.version>
     <guava.version>33.8.0-jre</guava.version>
@@ -565,7 +568,7 @@
             <tempDir>surefire-${tests.lane}</tempDir>
             <!-- The longest classes are late in the alphabet. Started last, they would leave the other forks idle. -->
             <runOrder>reversealphabetical</runOrder>
-            <argLine>-Xms384m -Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} -Dsun.net.httpserver.nodelay=true ${tests.limits}</argLine>
+            <argLine>-Xms384m -Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} -Dsun.net.httpserver.nodelay=true ${tests.pool} ${tests.limits}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <dependencies>
@@ -582,7 +585,7 @@
           <version>${surefire.version}</version>
           <configuration>
             <!-- These JVMs mostly wait for other processes: leave the CPU to those. -->
-            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${tests.limits}</argLine>
+            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${tests.pool} ${tests.limits}</argLine>
             <tempDir>failsafe-${tests.lane}</tempDir>
             <summaryFile>${project.build.directory}/failsafe-reports/summary-${tests.lane}.xml</summaryFile>
             <trimStackTrace>false</trimStackTrace>

@@ -85,7 +85,8 @@ echo "bench: the logs are in $logs" >&2
 # Measures the distribution $1, with the class archives that an installation has. $2 names its logs and its table.
 measure() {
   "$1/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $1"
-  "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
+  "$java" -Djava.util.concurrent.ForkJoinPool.common.parallelism=32 \
+    -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
     "-Dheliograph.home=$1" "${properties[@]}" -cp "$here/target/test-classes:$(cat "$classpath_file")" \
     io.heliograph.it.bench.Bench "$clusters" "$publishes" "$parts" "$logs/$2" >"$logs/$2.md"
 }

@@ -105,7 +105,8 @@ fi
 mkdir -p "$logs" && directory="$(mktemp -d "$logs/heliograph-faults-$seed.XXXXXX")" || fail "cannot create a directory in $logs"
 [ -z "$faults" ] || options+=(--faults "$faults")
 cd "$here" || exit 2
-run_in_hub "$java" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" "-Dheliograph.faults.library=$library" \
+run_in_hub "$java" -Djava.util.concurrent.ForkJoinPool.common.parallelism=32 \
+  -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" "-Dheliograph.faults.library=$library" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.faults.FaultRun \
   --seed "$seed" --minutes "$minutes" --nodes "$nodes" --directory "$directory" --keep "$keep" \
   ${options[@]+"${options[@]}"}

@@ -302,7 +302,8 @@ if [ -n "$heal" ]; then
   mv "$here/target/faults-$$.so" "$here/target/disks.so"
   launcher+=("-Dheliograph.faults.library=$here/target/disks.so")
 fi
-run_in_hub "${launcher[@]}" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
+run_in_hub "${launcher[@]}" -Djava.util.concurrent.ForkJoinPool.common.parallelism=32 \
+  -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \
   --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" --server "$server" \
   --repeat "$repeat" ${options[@]+"${options[@]}"} --namespaces "$prefix"

@@ -114,7 +114,7 @@ public final class Application {
     private static Connection connect(String server, Path directory, int timeoutMillis)
             throws IOException, SQLException {
         return DriverManager.getConnection(
-                "jdbc:mariadb://" + server + "/shop?connectTimeout=" + timeoutMillis + "&socketTimeout="
+                "jdbc:mariadb://" + server + "/shop?sslMode=disable&connectTimeout=" + timeoutMillis + "&socketTimeout="
                         + timeoutMillis,
                 "application",
                 Files.readString(directory.resolve("password")).strip());

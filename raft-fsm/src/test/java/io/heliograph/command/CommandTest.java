@@ -36,6 +36,7 @@ class CommandTest {
 
     @ParameterizedTest
     @CsvSource(
+            quoteCharacter = '`',
             delimiter = '|',
             value = {
                 "a/b|'/' (U+002F) at position 2",

@@ -153,16 +153,16 @@ class ArchitectureTest {
             failover.roles: kv net command command.failover command.remedy fsm failover.db failover.explain
                 failover.model failover.plan failover.rebuild failover.topology
             failover.runtime: net command command.failover fsm raft core.condition core.group core.masters core.process
-                core.text failover.control failover.control.step failover.db failover.db.client failover.model
-                failover.plan failover.status failover.topology
+                core.text failover.control failover.control.step failover.db failover.db.client failover.explain
+                failover.model failover.plan failover.status failover.topology
             failover.status: net command command.failover command.remedy fsm core.condition failover.db failover.detect
                 failover.explain failover.model failover.plan failover.rebuild failover.reparent failover.roles
                 failover.topology
             failover.topology: net command command.failover command.remedy fsm core.condition failover.db
                 failover.explain failover.model
             daemon.admin: kv net command command.failover fsm raft core.auth core.config core.group core.masters
-                failover.detect failover.explain failover.model failover.preflight failover.roles failover.runtime
-                failover.topology daemon.json
+                failover.db failover.db.client failover.detect failover.explain failover.model failover.preflight
+                failover.roles failover.runtime failover.topology daemon.json
             daemon.cli: kv net command command.failover command.remedy raft core.auth core.config core.delivery core.log
                 core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
                 daemon.cli.terminal daemon.http.server daemon.init daemon.json daemon.node daemon.orchestrator

@@ -4,13 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.bench.SecureGroup.Node;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -66,8 +66,8 @@ final class HookBench {
     private void addCluster() throws SQLException {
         group.command("cluster", "add", ALIAS, address(1), "--server", address(2), "--server", address(3));
         MariaDbServer first = servers.server(master);
-        try (Connection connection = DriverManager.getConnection(
-                        first.jdbcUrl() + "?allowMultiQueries=true", first.user(), first.password());
+        try (Connection connection =
+                        Jdbc.connect(first.jdbcUrl() + "?allowMultiQueries=true", first.user(), first.password());
                 Statement statement = connection.createStatement()) {
             statement.execute(group.command("generate", "sql", ALIAS));
             statement.execute("create table orders (id serial)");

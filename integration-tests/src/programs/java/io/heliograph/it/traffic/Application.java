@@ -1,7 +1,7 @@
 package io.heliograph.it.traffic;
 
+import io.heliograph.it.servers.Jdbc;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -117,8 +117,7 @@ final class Application implements AutoCloseable {
         int number = 0;
         while (!closed) {
             String connected = url;
-            try (Connection connection =
-                            DriverManager.getConnection(connected, DataCentre.APPLICATION, DataCentre.PASSWORD);
+            try (Connection connection = Jdbc.connect(connected, DataCentre.APPLICATION, DataCentre.PASSWORD);
                     PreparedStatement insert = connection.prepareStatement(INSERT)) {
                 insert.setQueryTimeout((int) queryTimeout.toSeconds());
                 while (!closed && connected.equals(url)) {

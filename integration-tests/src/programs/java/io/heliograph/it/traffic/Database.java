@@ -1,6 +1,7 @@
 package io.heliograph.it.traffic;
 
 import io.heliograph.it.servers.Commands;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MariaDbServer.Series;
 import io.heliograph.it.servers.MySqlServer;
@@ -12,7 +13,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
@@ -95,7 +95,7 @@ abstract sealed class Database {
 
     /** JDBC URL of the applications' database at a server or proxy. */
     static String url(String address, Duration connectTimeout, Duration socketTimeout) {
-        return "jdbc:mariadb://%s/heliograph?connectTimeout=%d&socketTimeout=%d&useServerPrepStmts=false&allowPublicKeyRetrieval=true"
+        return "jdbc:mariadb://%s/heliograph?sslMode=disable&connectTimeout=%d&socketTimeout=%d&useServerPrepStmts=false&allowPublicKeyRetrieval=true"
                 .formatted(address, connectTimeout.toMillis(), socketTimeout.toMillis());
     }
 
@@ -108,7 +108,7 @@ abstract sealed class Database {
     }
 
     Connection connect() throws SQLException {
-        return DriverManager.getConnection(
+        return Jdbc.connect(
                 url(address(), Duration.ofSeconds(5), Duration.ofSeconds(30)) + "&allowMultiQueries=true",
                 user,
                 password);

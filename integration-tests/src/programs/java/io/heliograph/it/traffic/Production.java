@@ -2,12 +2,12 @@ package io.heliograph.it.traffic;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.traffic.Application.Acknowledged;
 import io.heliograph.it.traffic.ConditionWatch.Expected;
 import io.heliograph.it.traffic.DataCentre.Row;
 import io.heliograph.it.traffic.Sysbench.Load;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -166,7 +166,7 @@ final class Production implements AutoCloseable {
         }
         begin("large transaction", expected);
         long start = Application.now();
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         Database.url(master.database().address(), TIMEOUT, TIMEOUT),
                         DataCentre.APPLICATION,
                         DataCentre.PASSWORD);

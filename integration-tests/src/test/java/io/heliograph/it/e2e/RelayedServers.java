@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MariaDbServer.Series;
@@ -17,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -236,14 +236,14 @@ public final class RelayedServers implements AutoCloseable {
     }
 
     public Connection connect(int number) throws SQLException {
-        return DriverManager.getConnection(
+        return Jdbc.connect(
                 server(number).url(), server(number).user(), server(number).password());
     }
 
     /** Connects to another port of the server. */
     public Connection connect(int number, int port) throws SQLException {
         Server server = server(number);
-        return DriverManager.getConnection(
+        return Jdbc.connect(
                 server.url().replace(server.address(), "127.0.0.1:" + port), server.user(), server.password());
     }
 
@@ -259,7 +259,7 @@ public final class RelayedServers implements AutoCloseable {
     /** For a server whose databases a clone has dropped. */
     public void runWithoutDatabase(int number, String sql) throws SQLException {
         Server server = server(number);
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         server.url().replaceFirst("/\\w+(?=\\?|$)", "/"), server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);

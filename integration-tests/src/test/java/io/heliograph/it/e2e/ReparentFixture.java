@@ -11,6 +11,7 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -89,7 +89,7 @@ public abstract class ReparentFixture {
     }
 
     public Connection connect(int number) throws SQLException {
-        return DriverManager.getConnection(
+        return Jdbc.connect(
                 databases.server(number).jdbcUrl(),
                 databases.server(number).user(),
                 databases.server(number).password());

@@ -2,10 +2,10 @@ package io.heliograph.it.e2e;
 
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -63,7 +63,7 @@ public final class WritingApplication implements AutoCloseable {
 
     private Connection connect(int server, Duration connecting, Duration responding) throws SQLException {
         String url = servers.get(server);
-        return DriverManager.getConnection(
+        return Jdbc.connect(
                 url + (url.contains("?") ? "&" : "?") + "connectTimeout=" + connecting.toMillis() + "&socketTimeout="
                         + responding.toMillis(),
                 MariaDbReplicas.APPLICATION,

@@ -21,11 +21,11 @@ import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.runtime.AdminConnections;
 import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -201,7 +201,7 @@ abstract class CloneContract {
             donor.run("CREATE SCHEMA tenant");
             return true;
         });
-        try (Connection connection = DriverManager.getConnection(donor.jdbcUrl(), donor.user(), donor.password());
+        try (Connection connection = Jdbc.connect(donor.jdbcUrl(), donor.user(), donor.password());
                 Statement statement = connection.createStatement()) {
             statement.execute("lock instance for backup");
             new Thread(create).start();
@@ -347,7 +347,7 @@ abstract class CloneContract {
 
     /** Needs no schema. Returns the first value of the last statement. */
     private String onRecipient(String statements) {
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         "jdbc:mariadb://" + recipient.address() + "/?sslMode=trust",
                         recipient.user(),
                         recipient.password());

@@ -8,6 +8,7 @@ import io.heliograph.failover.db.ServerStatus.BlockedWrites;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.Logins;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.SmallDisk;
@@ -15,7 +16,6 @@ import io.heliograph.it.servers.TestDirectory;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -52,7 +52,7 @@ class FullBinaryLogDiskIT {
 
     private static BlockedWrites.Cause causeAfterFilling(
             SmallDisk disk, String address, String url, String user, String password) throws Exception {
-        try (Connection client = DriverManager.getConnection(url, user, password);
+        try (Connection client = Jdbc.connect(url, user, password);
                 Statement statement = client.createStatement()) {
             statement.execute("create table notes (note text)");
             disk.fill(0);

@@ -17,6 +17,7 @@ import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.db.client.ServerError;
 import io.heliograph.failover.runtime.AdminConnections;
 import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MariaDbServer.Series;
@@ -27,7 +28,6 @@ import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -157,8 +157,8 @@ final class RealPair implements ServerPair {
 
     /** The users of server 1 that readiness would name while the application is connected. */
     List<String> privilegedUsers() throws SQLException {
-        try (Connection idle = DriverManager.getConnection(
-                server(1).jdbcUrl(), MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD)) {
+        try (Connection idle =
+                Jdbc.connect(server(1).jdbcUrl(), MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD)) {
             return leader.inspect(ALIAS, address(1), new Inspection.ReadPrivilegedUsers())
                     .result()
                     .orElseThrow();
@@ -167,7 +167,7 @@ final class RealPair implements ServerPair {
 
     /** Connects to server 1. The user's password is {@link MariaDbReplicas#PASSWORD}. */
     Connection connect(String user) throws SQLException {
-        Connection connection = DriverManager.getConnection(server(1).jdbcUrl(), user, MariaDbReplicas.PASSWORD);
+        Connection connection = Jdbc.connect(server(1).jdbcUrl(), user, MariaDbReplicas.PASSWORD);
         held.add(connection);
         return connection;
     }
@@ -214,7 +214,7 @@ final class RealPair implements ServerPair {
 
     private List<String> run(int number, String user, String password, List<String> statements) throws SQLException {
         List<String> values = new ArrayList<>();
-        try (Connection connection = DriverManager.getConnection(server(number).jdbcUrl(), user, password);
+        try (Connection connection = Jdbc.connect(server(number).jdbcUrl(), user, password);
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
                 if (statement.execute(each)) {
@@ -401,7 +401,7 @@ final class RealPair implements ServerPair {
     Connection hold(int number, List<String> statements) {
         Server server = server(number);
         try {
-            Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+            Connection connection = Jdbc.connect(server.jdbcUrl(), server.user(), server.password());
             held.add(connection);
             try (Statement statement = connection.createStatement()) {
                 for (String each : statements) {

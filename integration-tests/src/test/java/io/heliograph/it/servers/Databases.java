@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
@@ -65,7 +64,7 @@ final class Databases {
 
     /** Creates and drops a table, to check that the database accepts writes. */
     static boolean acceptsWrites(String url) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, USER, PASSWORD);
+        try (Connection connection = Jdbc.connect(url, USER, PASSWORD);
                 Statement statement = connection.createStatement()) {
             statement.setQueryTimeout(5);
             statement.execute("create table if not exists heliograph_is_ready (id int)");

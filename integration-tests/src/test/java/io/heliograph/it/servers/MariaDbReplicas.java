@@ -6,7 +6,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -97,7 +96,7 @@ public final class MariaDbReplicas implements AutoCloseable {
 
     public void run(int number, String... statements) throws SQLException {
         MariaDbServer server = server(number);
-        try (Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+        try (Connection connection = Jdbc.connect(server.jdbcUrl(), server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
                 statement.execute(each);
@@ -108,7 +107,7 @@ public final class MariaDbReplicas implements AutoCloseable {
     /** Returns the first column of the first row; empty if there is no row. */
     public String query(int number, String sql) throws SQLException {
         MariaDbServer server = server(number);
-        try (Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+        try (Connection connection = Jdbc.connect(server.jdbcUrl(), server.user(), server.password());
                 Statement statement = connection.createStatement();
                 ResultSet result = statement.executeQuery(sql)) {
             return result.next() ? result.getString(1) : "";

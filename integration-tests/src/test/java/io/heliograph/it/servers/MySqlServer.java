@@ -3,7 +3,6 @@ package io.heliograph.it.servers;
 import io.heliograph.testing.FreePorts;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -199,7 +198,7 @@ public final class MySqlServer extends RealServer {
     }
 
     public void run(String... statements) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl(), user(), password());
+        try (Connection connection = Jdbc.connect(jdbcUrl(), user(), password());
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
                 statement.execute(each);
@@ -209,7 +208,7 @@ public final class MySqlServer extends RealServer {
 
     /** Returns the first column of the first row; empty if there is no row. */
     public String query(String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl(), user(), password());
+        try (Connection connection = Jdbc.connect(jdbcUrl(), user(), password());
                 Statement statement = connection.createStatement();
                 ResultSet result = statement.executeQuery(sql)) {
             return result.next() ? result.getString(1) : "";

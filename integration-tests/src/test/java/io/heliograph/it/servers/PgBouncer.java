@@ -7,7 +7,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Properties;
@@ -63,7 +62,7 @@ public final class PgBouncer implements AutoCloseable {
         return Awaitility.await("PgBouncer: " + process.lastLines())
                 .atMost(Patience.seconds(20))
                 .ignoreExceptionsInstanceOf(SQLException.class)
-                .until(() -> DriverManager.getConnection(jdbcUrl(database), login), connection -> true);
+                .until(() -> Jdbc.connect(jdbcUrl(database), login), connection -> true);
     }
 
     @Override

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserPrincipal;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -210,7 +209,7 @@ public final class PostgresServer extends RealServer {
     }
 
     private static void createDatabase(String url) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, Databases.USER, Databases.PASSWORD);
+        try (Connection connection = Jdbc.connect(url, Databases.USER, Databases.PASSWORD);
                 Statement statement = connection.createStatement()) {
             String query = "select 1 from pg_database where datname = '" + Databases.NAME + "'";
             try (ResultSet found = statement.executeQuery(query)) {

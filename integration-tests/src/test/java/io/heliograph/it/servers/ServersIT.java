@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -82,7 +81,7 @@ class ServersIT {
     }
 
     private static void keepsARow(RealServer server, String url, String user, String password) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement()) {
             statement.execute("create table kept (v varchar(10))");
             statement.execute("insert into kept values ('one')");
@@ -92,10 +91,9 @@ class ServersIT {
             server.resume();
         }
         server.stop();
-        assertThatThrownBy(() -> DriverManager.getConnection(url, user, password))
-                .isInstanceOf(SQLException.class);
+        assertThatThrownBy(() -> Jdbc.connect(url, user, password)).isInstanceOf(SQLException.class);
         server.restart();
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement();
                 ResultSet kept = statement.executeQuery("select v from kept")) {
             assertThat(kept.next()).isTrue();

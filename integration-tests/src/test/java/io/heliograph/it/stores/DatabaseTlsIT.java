@@ -11,6 +11,7 @@ import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.DatabaseTls;
 import io.heliograph.failover.db.client.ServerError;
 import io.heliograph.it.servers.Certificates;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.PostgresServer;
@@ -21,7 +22,6 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -96,7 +96,7 @@ class DatabaseTlsIT {
     }
 
     private static void run(String url, String user, String password, String... statements) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
                 statement.execute(each);
@@ -158,7 +158,7 @@ class DatabaseTlsIT {
      */
     private static void checkCertificate(
             String jdbcUrl, String administrator, String password, String address, String right) throws Exception {
-        try (Connection connection = DriverManager.getConnection(jdbcUrl, administrator, password);
+        try (Connection connection = Jdbc.connect(jdbcUrl, administrator, password);
                 Statement statement = connection.createStatement()) {
             statement.execute(
                     "create user helio@'127.0.0.1' identified by '" + PASSWORD + "' require subject '/CN=dc1'");
@@ -197,8 +197,7 @@ class DatabaseTlsIT {
     @Test
     void when_mysql_is_probed_without_tls_then_a_new_user_can_log_in_if_its_key_is_trusted() throws Exception {
         try (MySqlServer server = MySqlServer.start();
-                Connection connection =
-                        DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+                Connection connection = Jdbc.connect(server.jdbcUrl(), server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             statement.execute("create user helio@'%' identified by '" + PASSWORD + "'");
             statement.execute("grant replication client on *.* to helio@'%'");

@@ -1,9 +1,9 @@
 package io.heliograph.it.stores;
 
+import io.heliograph.it.servers.Jdbc;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -45,7 +45,7 @@ abstract class DocumentedSqlContract extends DocumentedStoreContract {
 
     @Override
     String get(String key) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+        try (Connection connection = Jdbc.connect(admin().url(), admin().user(), admin().password());
                 PreparedStatement query =
                         connection.prepareStatement("select store_value from kv_store where store_key = ?")) {
             query.setString(1, key);

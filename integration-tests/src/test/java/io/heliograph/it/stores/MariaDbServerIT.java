@@ -2,12 +2,12 @@ package io.heliograph.it.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -74,7 +74,7 @@ class MariaDbServerIT extends SqlServerContract {
 
     @Test
     void when_the_server_turns_empty_strings_into_null_then_the_error_names_that_mode() throws Exception {
-        try (Connection connection = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+        try (Connection connection = Jdbc.connect(admin().url(), admin().user(), admin().password());
                 Statement statement = connection.createStatement()) {
             statement.execute("set global sql_mode = 'EMPTY_STRING_IS_NULL'");
             try (StoreAdapter store = open(admin().url())) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.it.daemon.TcpRelay;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
@@ -19,7 +20,6 @@ import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import io.heliograph.testing.Patience;
 import java.net.URI;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -137,7 +137,7 @@ abstract class SqlServerContract {
     @Test
     void when_the_table_is_locked_at_the_first_write_then_nothing_is_rejected() throws Exception {
         try (StoreAdapter store = open(OWNER, admin().url(), Duration.ofMillis(500));
-                Connection other = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+                Connection other = Jdbc.connect(admin().url(), admin().user(), admin().password());
                 Statement statement = other.createStatement()) {
             other.setAutoCommit(false);
             statement.execute(script().startsWith("mysql") ? "lock table kv_store write" : "lock table kv_store");

@@ -3,6 +3,7 @@ package io.heliograph.it.stores;
 import static io.heliograph.it.stores.WriteSets.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
@@ -12,7 +13,6 @@ import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -94,7 +94,7 @@ abstract class SqlStoreContract extends ServerStoreContract {
         deliver(held);
         StoreAdapter impatient = another(TIMEOUT);
         impatient.deliver(List.of(held));
-        try (Connection connection = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+        try (Connection connection = Jdbc.connect(admin().url(), admin().user(), admin().password());
                 Statement statement = connection.createStatement()) {
             connection.setAutoCommit(false);
             statement.executeUpdate("update " + JdbcSettings.DEFAULT_TABLE

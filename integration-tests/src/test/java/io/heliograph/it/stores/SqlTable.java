@@ -1,7 +1,7 @@
 package io.heliograph.it.stores;
 
+import io.heliograph.it.servers.Jdbc;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -11,7 +11,7 @@ import java.sql.Statement;
 record SqlTable(String url, String user, String password) {
 
     void run(String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
@@ -19,7 +19,7 @@ record SqlTable(String url, String user, String password) {
 
     /** Returns the number in the first column of the first row. */
     long number(String query) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery(query)) {
             rows.next();
@@ -29,7 +29,7 @@ record SqlTable(String url, String user, String password) {
 
     /** Writes a key without a revision, like orchestrator. */
     void put(String table, String key, String value) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 PreparedStatement update =
                         connection.prepareStatement("update " + table + " set store_value = ? where store_key = ?")) {
             update.setString(1, value);

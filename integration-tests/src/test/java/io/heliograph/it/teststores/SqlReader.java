@@ -1,10 +1,10 @@
 package io.heliograph.it.teststores;
 
 import io.heliograph.it.servers.ConsulServer.Stored;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.watch.KeyReader;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -61,7 +61,7 @@ final class SqlReader implements KeyReader {
     private Connection connected() throws SQLException {
         Connection open = connection;
         if (open == null) {
-            open = DriverManager.getConnection(url, properties);
+            open = Jdbc.connect(url, properties);
             connection = open;
         }
         return open;

@@ -1,13 +1,13 @@
 package io.heliograph.it.teststores;
 
 import io.heliograph.it.daemon.Stores;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.it.watch.KeyReader;
 import java.net.URI;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -65,8 +65,7 @@ public final class SqlTestStore implements TestStore {
     }
 
     private Connection connect() throws SQLException {
-        return DriverManager.getConnection(
-                url, String.valueOf(config.get("user")), String.valueOf(config.get("password")));
+        return Jdbc.connect(url, String.valueOf(config.get("user")), String.valueOf(config.get("password")));
     }
 
     @Override

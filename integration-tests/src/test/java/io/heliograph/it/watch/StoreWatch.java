@@ -1,10 +1,10 @@
 package io.heliograph.it.watch;
 
 import io.heliograph.it.servers.ConsulServer.Stored;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.watch.WriteSetChecker.Anomaly;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -74,7 +74,7 @@ public final class StoreWatch implements AutoCloseable {
     private static Map<String, Stored> readRows(Path file, String prefix) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("open_mode", "1");
-        try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file, properties);
+        try (Connection connection = Jdbc.connect("jdbc:sqlite:" + file, properties);
                 PreparedStatement select = connection.prepareStatement(
                         "select store_key, store_value, revision from kv_store where store_key like ?")) {
             select.setString(1, prefix + "%");

@@ -96,7 +96,7 @@ final class ConsulWatch {
                     if (index == 0 || pause <= 0) {
                         poll(path, known, unseen);
                     } else {
-                        CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS)
+                        CompletableFuture.delayedExecutor(pause, TimeUnit.NANOSECONDS, Thread::startVirtualThread)
                                 .execute(() -> poll(path, known, unseen));
                     }
                 }

@@ -105,6 +105,10 @@ final class ConnectionPools implements AutoCloseable {
             // otherwise, an impostor at that address can request the password in plain text
             properties.put("requireAuth", "!password");
         }
+        if (settings.dialect() == Dialect.MARIADB) {
+            // the driver's own default requires a verified certificate; the URL takes precedence
+            properties.put("sslMode", "disable");
+        }
         String url = settings.dialect().driverUrl(settings.url());
         DataSource driver = new DriverDataSource(url, null, properties, settings.user(), settings.password());
         Callable<Connection> connect = settings.prefersTls()

@@ -85,7 +85,7 @@ public record AddressRange(int network, int prefixLength, int port, String dataC
     }
 
     private static String text(int address) {
-        return InetAddresses.fromInteger(address).getHostAddress();
+        return InetAddresses.toAddrString(InetAddresses.fromInteger(address));
     }
 
     @Override

@@ -73,7 +73,7 @@ final class PeerErrors {
         if (cause instanceof NotSslRecordException) {
             return "it does not use TLS; set raft.tls on that node";
         }
-        if (cause instanceof SSLException && message.startsWith("Empty ")) {
+        if (cause instanceof SSLException && message.contains("Empty ")) {
             return "it sent no certificate signed by a CA in raft.tls.ca";
         }
         if (cause instanceof SSLException && message.contains("fatal alert: ")) {

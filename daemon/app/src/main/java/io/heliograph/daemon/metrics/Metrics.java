@@ -1,5 +1,6 @@
 package io.heliograph.daemon.metrics;
 
+import com.google.common.collect.Maps;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.config.Version;
 import io.heliograph.core.delivery.DeliveryMetrics;
@@ -398,7 +399,7 @@ public final class Metrics implements DeliveryMetrics {
     private void updateReadiness() {
         List<MultiGauge.Row<?>> ready = new ArrayList<>();
         topology.get().forEach((alias, status) -> {
-            if (status.readiness() != null) {
+            if (status.readiness() != null && isRegistered.test(alias)) {
                 Tags tags = Tags.of("cluster", alias, "auto", String.valueOf(isAutomatic.test(alias)));
                 ready.add(MultiGauge.Row.of(tags, status.readiness() instanceof Readiness.Ready ? 1 : 0));
             }
@@ -408,7 +409,7 @@ public final class Metrics implements DeliveryMetrics {
 
     private void updateLags() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
-        lags.get()
+        Maps.filterKeys(lags.get(), isRegistered::test)
                 .forEach((alias, replicas) -> replicas.forEach((server, seconds) -> rows.add(MultiGauge.Row.of(
                         Tags.of("cluster", alias, "server", server.toString()), seconds < 0 ? Double.NaN : seconds))));
         lag.register(rows, true);
@@ -496,8 +497,8 @@ public final class Metrics implements DeliveryMetrics {
         List<Meter> meters = registry.getMeters();
         List<String> storeNames = stores.get().stream().map(StoreStatus::name).toList();
         for (Meter meter : meters) {
-            if (meter.getId().getTag("condition") != null) {
-                continue; // each scrape replaces the problems, which include those of missing stores
+            if (meter.getId().getType() == Meter.Type.GAUGE) {
+                continue; // each scrape replaces their rows, and would not notice that one has been removed here
             }
             String cluster = meter.getId().getTag("cluster");
             String store = meter.getId().getTag("store");

@@ -293,6 +293,7 @@ class InitCommandTest {
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',
+            quoteCharacter = '`',
             value = {
                 "--store=redis; --store should be consul, zookeeper or etcd",
                 "--store=dc1=consul; there is no node 'dc1'",

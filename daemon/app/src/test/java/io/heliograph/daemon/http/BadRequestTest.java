@@ -112,11 +112,13 @@ class BadRequestTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "a%20b, U+0020 at position 2",
-        "%C3%BC!, '!' (U+0021) at position 2",
-        "%F0%9F%98%80, (U+1F600) at position 1"
-    })
+    @CsvSource(
+            quoteCharacter = '`',
+            value = {
+                "a%20b, U+0020 at position 2",
+                "%C3%BC!, '!' (U+0021) at position 2",
+                "%F0%9F%98%80, (U+1F600) at position 1"
+            })
     void when_an_alias_has_an_invalid_character_then_it_is_named(String alias, String named) {
         for (String[] each : new String[][] {
             {"PUT", "", "{\"master\":\"db1:1\"}"}, {"PUT", "/master", "{\"master\":\"db1:1\"}"},

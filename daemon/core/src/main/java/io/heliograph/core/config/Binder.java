@@ -211,7 +211,7 @@ final class Binder {
             case Record block ->
                 Stream.of(block.getClass().getRecordComponents())
                         .flatMap(each -> files(nameOf(each), valueOf(each, block), isWanted));
-            default -> Stream.of();
+            case null, default -> Stream.of();
         };
     }
 

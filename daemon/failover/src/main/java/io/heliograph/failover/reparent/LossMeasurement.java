@@ -242,6 +242,7 @@ public final class LossMeasurement {
         boolean hasLaterProcess = failover.outcomeAtPromotion() instanceof LossOutcome.Kept && !isExact;
         // nor does a node that has started since know how many commits waited
         boolean hasWaitedUnseen = lastWritable.id().isEmpty()
+                && cluster.policy().isAsynchronous()
                 && Optional.ofNullable(cluster.reparentOrNull())
                         .filter(last -> last.from().equals(failover.from())
                                 && last.baseline().semiSync().requiredAcks() > 0)

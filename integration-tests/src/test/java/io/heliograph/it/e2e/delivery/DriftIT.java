@@ -8,12 +8,12 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.e2e.DataCentres;
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.it.servers.ZooKeeperServer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Map;
@@ -85,7 +85,7 @@ class DriftIT {
     }
 
     private static void execute(String url, String user, String password, String sql) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement()) {
             assertThat(statement.executeUpdate(sql)).as(sql).isPositive();
         }

@@ -1,11 +1,11 @@
 package io.heliograph.it.e2e.delivery;
 
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.teststores.NodeWithAllStores;
 import io.heliograph.it.teststores.TestStore;
 import java.net.URI;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -107,7 +107,7 @@ final class StorePermissions {
 
     private static void run(Map<String, Object> administrator, List<String> statements) {
         String url = String.valueOf(administrator.get("url"));
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         url, String.valueOf(administrator.get("user")), String.valueOf(administrator.get("password")));
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {

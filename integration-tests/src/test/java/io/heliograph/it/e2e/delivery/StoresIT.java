@@ -7,12 +7,12 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.e2e.DataCentres;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.it.servers.ZooKeeperServer;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -125,7 +125,7 @@ class StoresIT {
     private static Map<String, String> inTable(String url, String user, String password, String head)
             throws SQLException {
         Map<String, String> found = new TreeMap<>();
-        try (Connection connection = DriverManager.getConnection(url, user, password);
+        try (Connection connection = Jdbc.connect(url, user, password);
                 Statement statement = connection.createStatement();
                 ResultSet rows = statement.executeQuery("select store_key, store_value from kv_store"
                         + " where store_key = '" + head + "' or store_key like '" + head + "/%'")) {

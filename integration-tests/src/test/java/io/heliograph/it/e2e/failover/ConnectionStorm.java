@@ -2,10 +2,10 @@ package io.heliograph.it.e2e.failover;
 
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ final class ConnectionStorm implements AutoCloseable {
     private void connect() {
         while (!isStopped) {
             try {
-                held.add(DriverManager.getConnection(url, MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD));
+                held.add(Jdbc.connect(url, MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD));
             } catch (SQLException e) {
                 refusals.addAndGet(e.getErrorCode() == TOO_MANY_CONNECTIONS ? 1 : 0);
                 LockSupport.parkNanos(RETRY_INTERVAL.toNanos());

@@ -8,13 +8,13 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.e2e.WritingApplication;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -105,7 +105,7 @@ class MySqlReparentIT {
     }
 
     private static boolean isReadOnly(MySqlServer server) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password());
+        try (Connection connection = Jdbc.connect(server.jdbcUrl(), server.user(), server.password());
                 Statement statement = connection.createStatement();
                 ResultSet result = statement.executeQuery("select @@global.read_only")) {
             return result.next() && result.getBoolean(1);

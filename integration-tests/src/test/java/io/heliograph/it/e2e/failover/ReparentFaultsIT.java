@@ -8,10 +8,10 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.e2e.ReparentFixture;
 import io.heliograph.it.e2e.WritingApplication;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.nio.file.Files;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -245,8 +245,7 @@ class ReparentFaultsIT extends ReparentFixture {
                 "grant select on mysql.* to " + MariaDbReplicas.ADMIN + "@'%'",
                 "create user heartbeat@'%' identified by 'beat'",
                 "grant read only admin, select on *.* to heartbeat@'%'");
-        try (Connection heartbeat =
-                DriverManager.getConnection(databases.server(1).jdbcUrl(), "heartbeat", "beat")) {
+        try (Connection heartbeat = Jdbc.connect(databases.server(1).jdbcUrl(), "heartbeat", "beat")) {
             assertThat(heartbeat.isValid(1)).isTrue();
             awaitBlocker("heartbeat@", "can write despite read_only");
         }

@@ -12,6 +12,7 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
@@ -27,7 +28,6 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -73,7 +73,7 @@ class DoctorIT {
                             .mapToObj(i -> servers.server(i).address())
                             .toList(),
                     servers::run,
-                    () -> DriverManager.getConnection(
+                    () -> Jdbc.connect(
                             servers.server(1).jdbcUrl(),
                             servers.server(1).user(),
                             servers.server(1).password()));
@@ -102,7 +102,7 @@ class DoctorIT {
             setUp(
                     servers.stream().map(MySqlServer::address).toList(),
                     (server, statements) -> servers.get(server - 1).run(statements),
-                    () -> DriverManager.getConnection(master.jdbcUrl(), master.user(), master.password()));
+                    () -> Jdbc.connect(master.jdbcUrl(), master.user(), master.password()));
             assertThat(servers.get(1).query("select @@super_read_only")).isEqualTo("1");
             assertRequireIsKept((server, statements) -> master.run(statements), master::query);
         } finally {

@@ -13,6 +13,7 @@ import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.SharedGroup;
 import io.heliograph.it.e2e.MasterChanges;
 import io.heliograph.it.servers.Documentation;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.testing.Patience;
@@ -22,7 +23,6 @@ import java.net.SocketTimeoutException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -344,7 +344,7 @@ class MariaDbTopologyIT {
     private void exhaustConnections(List<Connection> all) {
         try {
             while (all.size() < 100) {
-                all.add(DriverManager.getConnection(
+                all.add(Jdbc.connect(
                         server(1).jdbcUrl(), server(1).user(), server(1).password()));
             }
         } catch (SQLException e) {

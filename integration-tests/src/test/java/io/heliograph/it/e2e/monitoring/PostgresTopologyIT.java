@@ -9,13 +9,13 @@ import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -38,7 +38,7 @@ class PostgresTopologyIT {
 
     private static void run(PostgresServer server, String... statements) throws SQLException {
         String url = server.jdbcUrl().substring(0, server.jdbcUrl().lastIndexOf('/')) + "/postgres";
-        try (Connection connection = DriverManager.getConnection(url, server.user(), server.password());
+        try (Connection connection = Jdbc.connect(url, server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
                 statement.execute(each);

@@ -20,6 +20,7 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.e2e.RelayedServers;
 import io.heliograph.it.e2e.RelayedServers.Product;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.kv.Owner;
@@ -34,7 +35,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -187,7 +187,7 @@ class SideEffectsIT {
     @Test
     void when_postgresql_is_probed_and_used_as_a_store_then_no_session_is_abandoned() throws Exception {
         try (PostgresServer server = PostgresServer.start();
-                Connection console = DriverManager.getConnection(server.jdbcUrl(), server.user(), server.password())) {
+                Connection console = Jdbc.connect(server.jdbcUrl(), server.user(), server.password())) {
             try (DatabaseProbe postgres = DatabaseProbe.postgresql(
                     address -> new DatabaseLogin(server.user(), server.password(), null, false), SOON)) {
                 for (int i = 0; i < 3; i++) {
@@ -212,7 +212,7 @@ class SideEffectsIT {
 
     /** Takes the lock of the login tests on server 1, as another node does. */
     private Connection beginOtherLoginTest() throws SQLException {
-        Connection node = DriverManager.getConnection(
+        Connection node = Jdbc.connect(
                 "jdbc:mariadb://" + servers.address(1) + "/?allowPublicKeyRetrieval=true",
                 MariaDbReplicas.ADMIN,
                 MariaDbReplicas.PASSWORD);
@@ -278,7 +278,7 @@ class SideEffectsIT {
         await().atMost(SOON).until(connections, count -> count == 1);
         String url = servers.jdbcUrls().get(0);
         while (clients.size() < 12) {
-            clients.add(DriverManager.getConnection(url, MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD));
+            clients.add(Jdbc.connect(url, MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD));
         }
         AtomicBoolean isManaged = new AtomicBoolean();
         Queue<ServerRequest<Boolean>> due = new ConcurrentLinkedQueue<>();

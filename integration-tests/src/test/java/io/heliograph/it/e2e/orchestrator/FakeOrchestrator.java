@@ -2,13 +2,13 @@ package io.heliograph.it.e2e.orchestrator;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.sun.net.httpserver.HttpServer;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
@@ -101,7 +101,7 @@ final class FakeOrchestrator implements AutoCloseable {
             try {
                 if (!connections.containsKey(slot)) {
                     String url = databases.server(slot.server()).jdbcUrl().replaceFirst("/\\w+(\\?|$)", "/$1");
-                    connections.put(slot, DriverManager.getConnection(url, USER, MariaDbReplicas.PASSWORD));
+                    connections.put(slot, Jdbc.connect(url, USER, MariaDbReplicas.PASSWORD));
                 }
                 try (Statement statement = connections.get(slot).createStatement()) {
                     statement.execute("show slave status");

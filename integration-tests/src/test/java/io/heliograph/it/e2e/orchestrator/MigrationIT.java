@@ -8,6 +8,7 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.Documentation;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.testing.Patience;
@@ -15,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -142,7 +142,7 @@ class MigrationIT {
         assertThat(shell("heliograph switchover orders").stderr()).contains("add --allow-user orchestrator");
         databases.run(
                 1, "create user heartbeat identified by 'beat'", "grant read_only admin, select on *.* to heartbeat");
-        try (Connection unused = DriverManager.getConnection(databases.server(1).jdbcUrl(), "heartbeat", "beat")) {
+        try (Connection unused = Jdbc.connect(databases.server(1).jdbcUrl(), "heartbeat", "beat")) {
             CliResult blocked = shell("heliograph switchover orders --allow-user orchestrator");
 
             assertThat(blocked.exitCode()).isEqualTo(1);

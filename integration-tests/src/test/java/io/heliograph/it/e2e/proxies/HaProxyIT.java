@@ -13,6 +13,7 @@ import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.GreetingServer;
 import io.heliograph.it.servers.HaProxy;
 import io.heliograph.it.servers.HaProxyGuide;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PgBouncer;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -408,7 +408,7 @@ class HaProxyIT {
                 .atMost(SOON)
                 .ignoreExceptions()
                 .until(() -> {
-                    try (Connection client = DriverManager.getConnection(url, master.user(), master.password());
+                    try (Connection client = Jdbc.connect(url, master.user(), master.password());
                             Statement statement = client.createStatement();
                             ResultSet port = statement.executeQuery("select @@port")) {
                         return port.next() && server.endsWith(":" + port.getInt(1));

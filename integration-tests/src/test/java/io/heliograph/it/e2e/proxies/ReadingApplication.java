@@ -1,8 +1,8 @@
 package io.heliograph.it.e2e.proxies;
 
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -33,7 +33,7 @@ final class ReadingApplication implements AutoCloseable {
     }
 
     private void read(int port) {
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         "jdbc:mariadb://127.0.0.1:" + port + "/",
                         MariaDbReplicas.APPLICATION,
                         MariaDbReplicas.PASSWORD);

@@ -9,6 +9,7 @@ import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.Concurrently;
+import io.heliograph.it.servers.Jdbc;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
@@ -16,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
@@ -209,7 +209,7 @@ class CloneRebuildIT {
 
     /** Connects without the schema, which a clone drops. */
     private static void throttle(MySqlServer server, int mibPerSecond) throws SQLException {
-        try (Connection connection = DriverManager.getConnection(
+        try (Connection connection = Jdbc.connect(
                         "jdbc:mariadb://" + server.address() + "/?sslMode=trust", server.user(), server.password());
                 Statement statement = connection.createStatement()) {
             statement.execute("set global clone_max_data_bandwidth = " + mibPerSecond);

@@ -330,16 +330,18 @@ public final class ApiClient {
     private @Nullable Endpoint firstAlive(List<Endpoint> candidates) {
         CompletableFuture<@Nullable Endpoint> first = new CompletableFuture<>();
         CompletableFuture<?>[] all = candidates.stream()
-                .map(endpoint -> CompletableFuture.runAsync(() -> {
-                    try {
-                        RawResponse raw = http.send(endpoint.at("/health/live"), "GET", "", timeout);
-                        if (!isProxyError(raw) && !expectsTls(endpoint, raw)) {
-                            first.complete(endpoint);
-                        }
-                    } catch (IOException e) {
-                        log.accept(endpoint + ": " + e.getMessage());
-                    }
-                }))
+                .map(endpoint -> CompletableFuture.runAsync(
+                        () -> {
+                            try {
+                                RawResponse raw = http.send(endpoint.at("/health/live"), "GET", "", timeout);
+                                if (!isProxyError(raw) && !expectsTls(endpoint, raw)) {
+                                    first.complete(endpoint);
+                                }
+                            } catch (IOException e) {
+                                log.accept(endpoint + ": " + e.getMessage());
+                            }
+                        },
+                        Thread::startVirtualThread))
                 .toArray(CompletableFuture<?>[]::new);
         CompletableFuture.allOf(all).thenRun(() -> first.complete(null));
         return first.join();

@@ -244,7 +244,7 @@ final class HttpTransport {
     private static boolean isCertificateRejected(IOException e) {
         String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
         return e instanceof SSLException
-                && message.startsWith("received fatal alert:")
+                && message.contains("received fatal alert:")
                 && (message.contains("certificate") || message.contains("unknown_ca"));
     }
 

@@ -189,7 +189,7 @@ final class PostgresConnection extends SqlConnection {
         byte[] signed = utf8("n=,r=" + clientNonce + "," + challenge + "," + last);
         clientNonce = ""; // one challenge for each login
         // PBKDF2 is slow, and this event loop serves all servers
-        CompletableFuture.supplyAsync(() -> salted(salt, iterations))
+        CompletableFuture.supplyAsync(() -> salted(salt, iterations), Thread::startVirtualThread)
                 .thenAcceptAsync(salted -> prove(connected, salted, signed, last), connected.executor())
                 .exceptionally(failure -> {
                     connected.fireExceptionCaught(failure);

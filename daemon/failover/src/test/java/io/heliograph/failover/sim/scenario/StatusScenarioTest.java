@@ -9,6 +9,8 @@ import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.check.Warnings;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,9 +49,14 @@ class StatusScenarioTest extends Scenario {
         start(Setup.semiSync(MYSQL, 3));
         sim.network.cut(Network.host(sim.leader()), Network.host(db1));
         sim.network.cut(Network.host(sim.leader()), Network.host(db2));
-        sim.run(12_000);
+        // until the leadership has moved
+        List<ActiveCondition> shown = new ArrayList<>();
+        for (int step = 0; step < 48; step++) {
+            sim.run(250);
+            shown.addAll(sim.status().conditions());
+        }
 
-        assertThat(sim.status().conditions())
+        assertThat(shown)
                 .isNotEmpty()
                 .noneMatch(each -> lastResortOf(each.remedy()).contains("failover"));
     }

@@ -3,23 +3,27 @@ package io.heliograph.daemon.admin;
 import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.ReplicationAccounts;
+import io.heliograph.failover.explain.SetupText;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -39,7 +43,9 @@ public record Admission(
                 .flatMap(RegisteredCluster::monitoring)
                 .map(each -> each.placement().admitted())
                 .orElse(List.of());
-        if (before.containsAll(next.placement().admitted())) {
+        if (needsChoiceOfAcks(next)) {
+            return Decision.conflict("with --admit, " + SetupText.CHOOSE_ACKS);
+        } else if (before.containsAll(next.placement().admitted())) {
             return Decision.of(next);
         }
         try (NamedServers.Request unused = controller.named().name(alias, next.kind(), next.servers())) {
@@ -54,6 +60,17 @@ public record Admission(
                 .findFirst()
                 .<Decision<ClusterSettings>>map(Decision::conflict)
                 .orElse(Decision.of(next));
+    }
+
+    /** Otherwise, the first replacement of a server would wait for an administrator. */
+    private static boolean needsChoiceOfAcks(ClusterSettings next) {
+        Placement placement = next.placement();
+        Set<String> dataCentres = new HashSet<>(placement.dataCentres().values());
+        placement.admitted().forEach(range -> dataCentres.add(range.dataCentre()));
+        return !placement.admitted().isEmpty()
+                && next.policy().isLossless()
+                && next.policy().acksFrom() == null
+                && dataCentres.size() > 1;
     }
 
     /** A host in both ranges would get logins that open both clusters. */
@@ -107,6 +124,7 @@ public record Admission(
         ProbeResult seen = controller.names(cluster, Map.of(server, status)).observe(server, status);
         HostPort source = seen.source();
         return !seen.isSecondAddress()
+                        && seen.receiving()
                         && source != null
                         && cluster.servers().contains(source)
                         && isReadFrom(monitoring.kind(), source, server)

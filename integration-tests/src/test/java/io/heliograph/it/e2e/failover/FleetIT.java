@@ -254,7 +254,9 @@ class FleetIT {
     }
 
     private void admit(List<String> ranges) {
-        asAdmin("heliograph cluster configure orders --admit " + String.join(" --admit ", ranges));
+        String command = "heliograph cluster configure orders --admit " + String.join(" --admit ", ranges);
+        assertThat(run(command, credentials.bearer()).stderr()).contains("--acks-from");
+        asAdmin(command + " --acks-from any");
     }
 
     private WritingApplication application(int servers) throws SQLException {

@@ -10,7 +10,6 @@ import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
-import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
@@ -71,7 +70,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                     return pause(request, null, duration(body.duration()), Fields.reason(body.reason()), body.dryRun());
                 })
                 .addWithDryRun("DELETE", pause, request -> pause(request, null, Duration.ZERO, "", false))
-                .addSlow("PUT", maintenance, RouteAccess.WRITE, this::beginMaintenance)
+                .addAsync("PUT", maintenance, this::beginMaintenance)
                 .addWithDryRun(
                         "DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false))
                 .addAsync("PUT", "/v1/maintenance/{dc}", request -> {
@@ -118,16 +117,21 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         if (DryRuns.isRequested(request, body.dryRun())) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, pause));
         }
+        if (body.force()) {
+            return appendMaintenance(request, cluster, pause, pause);
+        }
         LiveController controller = dryRuns.controller();
-        Command guarded = body.force()
-                ? pause
-                : Pauses.guarded(
-                        pause,
-                        cluster,
-                        controller
-                                .probeNow(alias, server)
-                                .completeOnTimeout(controller.report(alias), 1, TimeUnit.SECONDS)
-                                .join());
+        return controller
+                .probeNow(alias, server)
+                .completeOnTimeout(controller.report(alias), 1, TimeUnit.SECONDS)
+                .thenComposeAsync(
+                        probes -> appendMaintenance(request, cluster, pause, Pauses.guarded(pause, cluster, probes)),
+                        Thread::startVirtualThread);
+    }
+
+    private CompletableFuture<ApiResponse> appendMaintenance(
+            ApiRequest request, RegisteredCluster cluster, Command.Pause pause, Command guarded) {
+        String alias = cluster.alias();
         // at format level 1, this node decides alone
         boolean isDecidedHere = node.state().level() < Command.BeginMaintenance.LEVEL;
         if (isDecidedHere && StateMachine.dryRun(node.state(), alias, guarded).result() instanceof Refused refused) {
@@ -140,8 +144,8 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                             ? done.with(Pauses.warnings(cluster, pause))
                             : outcome;
                 })
-                .thenCompose(response ->
-                        awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
+                .thenCompose(response -> awaitExclusion(node, alias, pause.server())
+                        .thenApply(done -> json.withCluster(response, alias)));
     }
 
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {

@@ -102,7 +102,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Reme
          * Bring back the server that the message names, or let it catch up.
          */
         POSSIBLE_DATA_LOSS(true),
-        /** Every candidate lacks too much, but one may still catch up from its intermediate master. */
+        /** Every candidate lacks too much, but a replica may still catch up from its source or its relay log. */
         MAY_CATCH_UP(POSSIBLE_DATA_LOSS),
         /** This node cannot reach a majority of the Heliograph nodes. */
         NO_QUORUM(false),

@@ -266,7 +266,12 @@ public final class FailoverPlan {
     /** The {@link #missingTransactions} without the numbers that earlier masters have used in a MariaDB domain. */
     public GtidSet countableMissing() {
         HostPort candidate = candidate();
-        return candidate == null ? GtidSet.NONE : expectedStatus(candidate).countable(missingTransactions());
+        if (candidate == null) {
+            return GtidSet.NONE;
+        }
+        GtidSet missing = expectedStatus(candidate).countable(missingTransactions());
+        // a candidate that has diverged does not show where the master's own numbers begin
+        return missing.intersection(at(master).history().written().certainPartOf(missingTransactions()));
     }
 
     /** The least number of {@link #missingTransactions} that the master had completed for applications. */
@@ -575,8 +580,11 @@ public final class FailoverPlan {
             for (HostPort holder : holders) {
                 if (!unprovenOwnWrites(candidate, holder).isEmpty()) {
                     affected.addAll(List.of(candidate, holder));
+                    // the failover would begin, and wait for this applier
+                    boolean isApplying =
+                            at(holder).server().sources().stream().anyMatch(ServerStatus.Source::isApplying);
                     blockers.add(new Blocker(
-                            Kind.POSSIBLE_DATA_LOSS,
+                            isApplying ? Kind.MAY_CATCH_UP : Kind.POSSIBLE_DATA_LOSS,
                             holder,
                             ReadinessText.listsOldTransactionsOf(holder, candidate),
                             Advice.catchUp(holder)));

@@ -1,6 +1,7 @@
 package io.heliograph.failover.sim.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.heliograph.failover.sim.check.RareStates;
 import io.heliograph.testing.Seeds;
@@ -9,6 +10,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Random histories of the real controllers, which must hold the properties of {@link Safety} and {@link Liveness}.
@@ -63,6 +66,15 @@ class ControllerSimulationTest {
     @Test
     void when_masters_release_commits_without_an_ack_then_all_properties_hold() throws InterruptedException {
         check(Profile.RELEASED_COMMITS, Seeds.histories(2, 200));
+    }
+
+    /** These have found an overstated loss, and a readiness that did not expect its failover to begin. */
+    @Tag("simulation")
+    @Tag("ci")
+    @ParameterizedTest
+    @CsvSource({"LOST_COMMITS, 141243", "MIXED, 141419", "MIXED, 141458"})
+    void when_a_history_has_once_failed_then_all_properties_hold(Profile profile, long seed) {
+        assertThatNoException().isThrownBy(() -> new RandomHistory(profile, seed).run());
     }
 
     /** Also prints how many of the histories have reached each rare state, and how many needed the operator. */

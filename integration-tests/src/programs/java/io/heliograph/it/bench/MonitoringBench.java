@@ -184,7 +184,7 @@ final class MonitoringBench implements AutoCloseable {
                         .orThrow()
                         .valueStream()
                         .filter(change -> change.path("kind").asText().equals("switchover"))
-                        .map(change -> change.path("alias").asText())
+                        .map(change -> change.path("cluster").asText())
                         .toList();
                 if (exitCode != 0 || moved.size() != count || Set.copyOf(moved).size() != count) {
                     throw new IllegalStateException("exit code " + exitCode + ", and " + moved.size() + " switchovers");

@@ -352,7 +352,7 @@ public record ClusterOptions(
         for (String client : given) {
             if (!BINLOG_CLIENT.matcher(client).matches()) {
                 throw new InvalidField(
-                        "binlogClients", "should be USER@HOST, with % for either of them, not '" + client + "'");
+                        "binlogClients", "should be USER@HOST, with % for at most one of them, not '" + client + "'");
             }
         }
         return limited("binlogClients", given);

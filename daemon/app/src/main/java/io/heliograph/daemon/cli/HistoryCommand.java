@@ -37,7 +37,12 @@ final class HistoryCommand extends ClientCommand {
             }
         }
         if (found.isEmpty() && alias != null) {
-            api().get(ClusterCommand.path(alias)); // fails for a mistyped alias
+            // fails for a mistyped alias
+            String current = api().get(ClusterCommand.path(alias)).path("alias").asText(alias);
+            if (!current.equals(alias)) {
+                alias = current; // the cluster has been renamed
+                return call();
+            }
         }
         return print(found, () -> {
             Table table = new Table(

@@ -62,7 +62,7 @@ class FleetCommandsTest {
     }
 
     @Test
-    void when_a_cluster_is_renamed_then_its_old_alias_follows_the_master_until_it_is_removed() {
+    void when_a_cluster_is_renamed_then_its_old_alias_follows_the_master_until_it_is_removed() throws IOException {
         done("cluster add orders db1:3306");
         done("publish orders db2:3306");
         done("cluster rename orders sales");
@@ -73,7 +73,10 @@ class FleetCommandsTest {
         done("publish sales db4:3306");
         assertThat(done("kv get mysql/master/orders")).contains("db4:3306");
         assertThat(done("history sales")).contains("db1:3306", "db2:3306", "db3:3306", "db4:3306");
+        assertThat(done("history orders")).isEqualTo(done("history sales"));
         assertThat(done("cluster list")).doesNotContain("orders");
+        Path outdated = Files.writeString(directory.resolve("old.yaml"), "clusters: {orders: {}}");
+        assertThat(run("apply --prune --dry-run -f " + outdated).err()).contains("renamed to sales");
 
         done("cluster remove orders --delete-keys");
         assertThat(run("kv get mysql/master/orders").exitCode()).isEqualTo(1);

@@ -11,6 +11,7 @@ import io.heliograph.failover.explain.ConditionText;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -33,6 +34,9 @@ public final class UnmonitoredReplicas {
     /** Heliograph's own test of the replication login ends sooner. */
     private static final int MIN_SECONDS = 3;
 
+    /** After a replica has changed its source, the former one lists it for less than this. */
+    private static final Duration OUTDATED_LISTING = Duration.ofSeconds(45);
+
     private static final int MAX_SHOWN = 5;
 
     /** @param source the monitored server that it reads from */
@@ -41,6 +45,9 @@ public final class UnmonitoredReplicas {
     private final Map<Monitoring.Kind, DatabaseProbe> probes;
     private final Function<String, Map<HostPort, ProbeResult>> reports;
     private volatile Map<String, ActiveCondition> conditions = Map.of();
+
+    /** By alias, the {@link System#nanoTime} since which each refresh has found a reader. */
+    private volatile Map<String, Long> suspected = Map.of();
 
     UnmonitoredReplicas(
             Map<Monitoring.Kind, DatabaseProbe> probes, Function<String, Map<HostPort, ProbeResult>> reports) {
@@ -57,18 +64,24 @@ public final class UnmonitoredReplicas {
     public Map<String, List<Reader>> refresh(Collection<RegisteredCluster> clusters, Predicate<String> isHealthy) {
         Map<String, List<Reader>> found = new HashMap<>();
         Map<String, ActiveCondition> next = new HashMap<>();
+        Map<String, Long> nextSuspected = new HashMap<>();
         for (RegisteredCluster cluster : clusters) {
             String alias = cluster.alias();
+            boolean sharesHost = sharesHost(cluster);
             // the probes cost a query to the controller, and only a fault or a strange address makes them matter
-            List<Reader> readers =
-                    isHealthy.test(alias) && find(cluster, Map.of()).isEmpty()
-                            ? List.of()
-                            : find(cluster, reports.apply(alias));
+            if (!sharesHost
+                    && isHealthy.test(alias)
+                    && find(cluster, Map.of(), false).isEmpty()) {
+                continue;
+            }
+            Map<HostPort, ProbeResult> report = reports.apply(alias);
+            List<Reader> readers = find(cluster, report, sharesHost);
             if (!readers.isEmpty()) {
                 found.put(alias, readers);
+                nextSuspected.put(alias, suspected.getOrDefault(alias, System.nanoTime()));
             }
-            List<String> facts = facts(
-                    readers.stream().filter(reader -> reader.client().seconds() >= BinlogClients.SETTLED_SECONDS));
+            List<String> facts = facts(certain(cluster, report)
+                    .filter(reader -> reader.client().seconds() >= BinlogClients.SETTLED_SECONDS));
             if (!facts.isEmpty()) {
                 Instant since = Optional.ofNullable(conditions.get(alias))
                         .map(ActiveCondition::since)
@@ -81,14 +94,24 @@ public final class UnmonitoredReplicas {
             }
         }
         conditions = next;
+        suspected = nextSuspected;
         return found;
     }
 
     /** One line for each reader that a change of the cluster's servers would leave behind. */
     public List<String> warnings(RegisteredCluster cluster) {
-        return cluster.monitoring().isEmpty()
-                ? List.of()
-                : facts(find(cluster, reports.apply(cluster.alias())).stream());
+        return cluster.monitoring().isEmpty() ? List.of() : facts(certain(cluster, reports.apply(cluster.alias())));
+    }
+
+    private static boolean sharesHost(RegisteredCluster cluster) {
+        return cluster.servers().stream().map(HostPort::host).distinct().count()
+                < cluster.servers().size();
+    }
+
+    private Stream<Reader> certain(RegisteredCluster cluster, Map<HostPort, ProbeResult> report) {
+        Long since = suspected.get(cluster.alias());
+        boolean isSettled = since != null && System.nanoTime() - since > OUTDATED_LISTING.toNanos();
+        return find(cluster, report, isSettled && sharesHost(cluster)).stream();
     }
 
     private static List<String> facts(Stream<Reader> readers) {
@@ -100,12 +123,13 @@ public final class UnmonitoredReplicas {
                 .toList();
     }
 
-    private List<Reader> find(RegisteredCluster cluster, Map<HostPort, ProbeResult> report) {
+    /** @param isStrict whether a monitored server explains a client only on its own source */
+    private List<Reader> find(RegisteredCluster cluster, Map<HostPort, ProbeResult> report, boolean isStrict) {
         return cluster.servers().stream()
                 .filter(source ->
                         !report.getOrDefault(source, ProbeResult.NOT_PROBED).isDown())
-                .flatMap(source ->
-                        unexplained(cluster, source, report).stream().map(client -> new Reader(source, client)))
+                .flatMap(source -> unexplained(cluster, source, report, isStrict).stream()
+                        .map(client -> new Reader(source, client)))
                 .filter(reader -> reader.client().seconds() >= MIN_SECONDS)
                 .toList();
     }
@@ -114,7 +138,8 @@ public final class UnmonitoredReplicas {
      * Each monitored server explains one client with its host. A replica behind NAT explains any one, so all the others
      * count as long as there are too many.
      */
-    private List<Client> unexplained(RegisteredCluster cluster, HostPort source, Map<HostPort, ProbeResult> report) {
+    private List<Client> unexplained(
+            RegisteredCluster cluster, HostPort source, Map<HostPort, ProbeResult> report, boolean isStrict) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         DatabaseProbe probe = probes.get(monitoring.kind());
         if (probe == null) {
@@ -128,7 +153,8 @@ public final class UnmonitoredReplicas {
         int translated = 0;
         for (HostPort server : clients.isEmpty() ? List.<HostPort>of() : cluster.servers()) {
             ProbeResult result = report.getOrDefault(server, ProbeResult.NOT_PROBED);
-            if (!server.equals(source) && result.state() != ProbeResult.State.REFUSING) {
+            boolean readsElsewhere = isStrict && result.isReachable() && !source.equals(result.source());
+            if (!server.equals(source) && !readsElsewhere && result.state() != ProbeResult.State.REFUSING) {
                 Optional<Client> own = clients.stream()
                         .filter(client -> probe.isSameHost(server, client.host()))
                         .findFirst();

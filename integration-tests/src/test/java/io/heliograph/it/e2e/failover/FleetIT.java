@@ -188,6 +188,22 @@ class FleetIT {
     }
 
     @Test
+    void when_a_replica_on_the_same_host_follows_another_replica_then_it_is_reported_and_can_be_admitted()
+            throws Exception {
+        start(4);
+        databases.repoint(4, 2);
+
+        await().atMost(MINUTE)
+                .untilAsserted(() -> assertThat(run("heliograph status --check orders", limitedToken)
+                                .stdout())
+                        .contains("not monitored", address(2)));
+        admit(List.of(address(4) + "@dc1"));
+        await().atMost(MINUTE)
+                .untilAsserted(
+                        () -> assertThat(cluster().at("/monitoring/servers")).hasSize(4));
+    }
+
+    @Test
     void when_the_loops_run_as_printed_then_each_master_moves_once_and_no_row_is_lost() throws Exception {
         start(3);
         try (WritingApplication application = application(3)) {

@@ -70,7 +70,9 @@ public final class HistoryApi {
         router.addAsync("GET", "/v1/history", request -> {
             node.checkCaughtUp();
             int limit = Fields.limit(request, 1_000);
-            String alias = request.query("cluster").orElse("");
+            String given = request.query("cluster").orElse("");
+            String alias =
+                    node.state().clusters().formerAliases().current(given).orElse(given);
             return query.broadcast(new Empty(), TIMEOUT).thenApply(times -> ApiResponse.ok(list(times, alias, limit)));
         });
     }

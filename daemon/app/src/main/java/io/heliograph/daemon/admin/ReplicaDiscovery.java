@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaDiscovery {
 
     /** Between two calls of {@link #round}. */
-    public static final Duration PAUSE = Duration.ofSeconds(3);
+    public static final Duration PAUSE = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDiscovery.class);
 

@@ -19,7 +19,7 @@ public final class BinlogClients {
     /** A younger connection may be a test of Heliograph's, or a replica that is about to be added. */
     public static final int SETTLED_SECONDS = 30;
 
-    private static final Duration MASTER_INTERVAL = Duration.ofSeconds(20);
+    private static final Duration MASTER_INTERVAL = Duration.ofSeconds(30);
     private static final Duration REPLICA_INTERVAL = Duration.ofSeconds(40);
 
     /** While a connection has not settled. */

@@ -108,9 +108,16 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
         Optional<ClusterSettings> given = HttpProblem.require(body.declaration().settings());
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
         node.catchUp();
-        node.state().clusters().formerAliases().current(alias).ifPresent(current -> {
-            throw HttpProblem.conflict(alias + " has been renamed to " + current + "; declare it under that alias");
-        });
+        // the state machine refuses the write itself
+        node.state()
+                .clusters()
+                .formerAliases()
+                .current(alias)
+                .filter(current -> isDryRun)
+                .ifPresent(current -> {
+                    throw HttpProblem.conflict(
+                            alias + " has been renamed to " + current + "; declare it under that alias");
+                });
         RegisteredCluster known = node.state().clusters().get(alias).orElse(null);
         ClusterSettings current = known == null ? null : known.settings().orElse(null);
         ClusterSettings declared = given.map(

@@ -44,7 +44,7 @@ public record Admission(
                 .map(each -> each.placement().admitted())
                 .orElse(List.of());
         if (needsChoiceOfAcks(next)) {
-            return Decision.conflict("an admitted server can share a data centre with another" + SetupText.CHOOSE_ACKS);
+            return Decision.conflict(SetupText.CHOOSE_ACKS_FOR_RANGES);
         } else if (before.containsAll(next.placement().admitted())) {
             return Decision.of(next);
         }

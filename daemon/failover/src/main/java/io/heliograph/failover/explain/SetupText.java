@@ -20,12 +20,15 @@ public final class SetupText {
     private static final String REPLICA_SETTINGS =
             "read_only, the short net timeout, the heartbeat period and the retry settings";
 
-    /** Follows the reason. */
-    public static final String CHOOSE_ACKS = ", so choose which replicas send semi-sync ACKs."
+    private static final String CHOICE = ", so choose which replicas send semi-sync ACKs."
             + " With --acks-from other-data-centre, automatic failover covers the loss of the master's data centre,"
             + " but each commit waits for a round trip to another data centre."
             + " With --acks-from any, commits wait only for the nearest replica,"
             + " but there is no automatic failover when the master's data centre is lost";
+
+    public static final String CHOOSE_ACKS = "several servers share a data centre" + CHOICE;
+    public static final String CHOOSE_ACKS_FOR_RANGES =
+            "an admitted server can share a data centre with another" + CHOICE;
 
     private SetupText() {}
 

@@ -162,8 +162,7 @@ public final class SetupCheck {
                     ServerClauses.unknownSemiSyncReplicas(source.semiSyncClients(), sending.size())));
         }
         if (lacksChoiceOfAcks(next)) {
-            problems.add(new Blocker(
-                    Blocker.Kind.REPLICATION_SETTINGS, "several servers share a data centre" + SetupText.CHOOSE_ACKS));
+            problems.add(new Blocker(Blocker.Kind.REPLICATION_SETTINGS, SetupText.CHOOSE_ACKS));
         }
         RegisteredCluster planned = cluster.withMonitoring(new Monitoring(
                         next.kind(),

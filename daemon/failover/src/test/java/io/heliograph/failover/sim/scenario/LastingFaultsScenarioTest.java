@@ -185,10 +185,7 @@ class LastingFaultsScenarioTest extends Scenario {
 
         assertThat(sim.operator.refusal)
                 .extracting(Blocker::message)
-                .isEqualTo(
-                        isRequired
-                                ? List.of("several servers share a data centre" + SetupText.CHOOSE_ACKS)
-                                : List.of());
+                .isEqualTo(isRequired ? List.of(SetupText.CHOOSE_ACKS) : List.of());
     }
 
     @Test

@@ -197,7 +197,7 @@ public enum DraftFormat {
 
     /**
      * Whether the list leaves out all neighbours of one of its servers. As the master, that server has waited for an
-     * ACK from another data centre, and must go on doing so.
+     * ACK from another data centre, and must continue doing so.
      */
     private static boolean excludesNeighbours(
             List<String> senders, List<String> servers, Map<String, String> dataCentres) {

@@ -39,7 +39,7 @@ final class Healing implements Endurance.Steps {
     private static final int FIRST_CLIENT_ID = 10;
 
     /** After a change, the nodes probe more often for a while, which would flatter the next round. */
-    private static final Duration CALM = Duration.ofSeconds(10);
+    private static final Duration IDLE_TIME = Duration.ofSeconds(10);
 
     private final Fault fault;
     private final int rounds;
@@ -88,7 +88,7 @@ final class Healing implements Endurance.Steps {
                 heliograph.transferLeadership(centres.get(1));
             }
             // each round begins at another point between two probes
-            endurance.await(CALM.plusMillis(1_000L * round / rounds), Application.now());
+            endurance.await(IDLE_TIME.plusMillis(1_000L * round / rounds), Application.now());
             if (fault == Fault.ROUTE) {
                 loseRoute();
             } else {

@@ -18,7 +18,7 @@ public record AddressRange(int network, int prefixLength, int port, String dataC
     /** The {@link io.heliograph.command.FormatLevel} that has introduced it. */
     public static final int LEVEL = 2;
 
-    /** Whoever has a certified host in a range can obtain the cluster's logins, so it should be small. */
+    /** Any host with a valid certificate in a range can obtain the cluster's logins, so it should be small. */
     public static final int MIN_PREFIX_LENGTH = 16;
 
     private static final Pattern TEXT = Pattern.compile("([0-9.]{7,15})(?:/([0-9]{1,2}))?(:[0-9]{1,5})@(.+)");

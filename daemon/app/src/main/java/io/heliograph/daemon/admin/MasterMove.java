@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** From where and to where an operator wants to move a master. A null field allows any. */
+/** Where an operator wants a switchover or failover to begin and end. A null field allows any. */
 public record MasterMove(
         @Nullable HostPort from,
         @Nullable String fromDataCentre,

@@ -202,7 +202,7 @@ abstract class ReparentCommand extends WriteCommand {
         @Option(
                 names = "--from",
                 paramLabel = "SERVER|@DC",
-                description = "Move the master off this server, or out of this data centre. If it is elsewhere,"
+                description = "Switch over away from this server or data centre. If the master is elsewhere,"
                         + " nothing changes, so you can repeat the command.")
         @Nullable
         String from;

@@ -1651,7 +1651,7 @@ public final class SimServer {
         return diskFullSince >= 0;
     }
 
-    /** As {@link #setDiskFull}, but the commits that hang go on when the disk returns. */
+    /** As {@link #setDiskFull}, but the commits that hang continue when the disk returns. */
     public void setDiskStalled(boolean isStalled) {
         isDiskStalled = isStalled;
         if (isStalled || stalled.isEmpty()) {

@@ -517,7 +517,7 @@ paths:
                 candidate: { description: "The replica to promote; the best one if absent. Nothing changes if it is the master.", $ref: "#/components/schemas/HostPort" }
                 candidateDataCentre: { description: "Promote the best replica of this data centre. Nothing changes if the master is there.", type: string }
                 from: { description: "Nothing changes unless this is the master.", $ref: "#/components/schemas/HostPort" }
-                fromDataCentre: { description: "Move the master out of this data centre. Nothing changes if it is elsewhere.", type: string }
+                fromDataCentre: { description: "Switch over to another data centre. Nothing changes if the master is elsewhere.", type: string }
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, errant-transactions, purged-transactions, older-version] } }

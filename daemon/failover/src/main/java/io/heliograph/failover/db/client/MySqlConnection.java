@@ -122,7 +122,7 @@ final class MySqlConnection extends SqlConnection {
     private long missingColumns;
     private boolean isKeyRequested;
 
-    /** Why the login fails, unless the server goes on to a supported method. */
+    /** Why the login fails, unless the server switches to a supported method. */
     private @Nullable ServerError unsupportedMethod;
 
     private EventSink events = (part, isFirst) -> false;

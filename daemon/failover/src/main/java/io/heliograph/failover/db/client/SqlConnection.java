@@ -223,7 +223,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     }
 
     /**
-     * Why the login must not go on with a server that offers no TLS; null if it may.
+     * Why the login must not continue with a server that offers no TLS; null if it may.
      *
      * @param section of the configuration, such as {@code topology.mysql}
      */

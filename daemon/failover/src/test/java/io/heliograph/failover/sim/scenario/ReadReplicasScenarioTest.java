@@ -75,7 +75,7 @@ class ReadReplicasScenarioTest extends Scenario {
     void when_the_link_of_a_replica_is_slow_then_it_leaves_although_its_applier_keeps_up() {
         startPublishing(Setup.semiSync(MARIADB, 3));
 
-        // it goes on receiving, at a quarter of the master's rate
+        // it continues receiving, at a quarter of the master's rate
         sim.every(100, () -> last.setReceiveLag(last.receiveLagMillis() + 75));
 
         sim.expect("it has left the list", 30_000, () -> !isListed(last));

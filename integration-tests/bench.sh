@@ -9,7 +9,8 @@
 #   --parts P,…        "single" publishes, "mass" for 1,000 at once, "detected" for promotions without a hook,
 #                      "monitoring" for the CPU time of probes, "failovers" for 100 and 1,000 automatic ones at once,
 #                      "dark" for 300 clusters that lose the leader's data centre with a third of the masters,
-#                      "evacuation" for the manual's loop with 100 clusters, twice,
+#                      "evacuation" for the manual's loop with 100 clusters, twice, "discovery" for its share of the
+#                      CPU time with 1,000 clusters, which fails above 5 %,
 #                      "work" for the round trips, logins and log entries of single operations, "capacity" for
 #                      false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
 #                      "etcd" and "kubernetes" for these stores; default: the first three. Two parts use nodes from
@@ -66,8 +67,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6}(,[0-9]{1,6})?$ ]] || fail "--clusters must be a number, or two separated by a comma, not '$clusters'"
 [[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|hook|bulk|detected|monitoring|failovers|dark|evacuation|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, hook, bulk, detected, monitoring, failovers, dark, evacuation, work, capacity, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|hook|bulk|detected|monitoring|failovers|dark|evacuation|discovery|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, hook, bulk, detected, monitoring, failovers, dark, evacuation, discovery, work, capacity, growth, etcd or kubernetes, not '$parts'"
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 [ -z "$former" ] || require_commit "$former"

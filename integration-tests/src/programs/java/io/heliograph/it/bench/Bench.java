@@ -140,6 +140,7 @@ public final class Bench implements AutoCloseable {
                             () -> FailoverBench.measure(
                                     report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
                 case "evacuation" -> runs.put(part, () -> measureEvacuation(report, Math.min(most, 100)));
+                case "discovery" -> runs.put(part, () -> DiscoveryBench.measure(report, Math.min(most, MASS)));
                 case "capacity" -> runs.put(part, () -> measureCapacity(report, most));
                 case "etcd" -> runs.put(part, () -> measureEtcd(report, counts[0], publishes));
                 case "kubernetes" -> runs.put(part, () -> measureKubernetes(report, counts[0], publishes));
@@ -738,7 +739,7 @@ public final class Bench implements AutoCloseable {
                 .length;
     }
 
-    private static ProcessHandle processOf(HeliographNode node) {
+    static ProcessHandle processOf(HeliographNode node) {
         String config = node.configFile().toString();
         return ProcessHandle.allProcesses()
                 .filter(process -> commandLine(process).contains(config))

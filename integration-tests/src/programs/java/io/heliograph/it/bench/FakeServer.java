@@ -19,6 +19,9 @@ final class FakeServer {
 
     static final int PORT = 3306;
 
+    /** Begins the query for the readers of the binary log. */
+    static final String LISTING = "select user as name";
+
     private static final int NET_TIMEOUT_SECONDS = 4;
     private static final Pattern ASSIGNMENT = Pattern.compile("global (\\w+) = ([^,]*)");
     private static final Pattern SOURCE_HOST = Pattern.compile("source_host = '([^']*)'");
@@ -225,7 +228,7 @@ final class FakeServer {
             return source == null ? NO_ROW : Map.of("heartbeat_period", "0.250", "heartbeats", heartbeats());
         } else if (sql.startsWith("select get_lock") || sql.startsWith("select release_lock")) {
             return Map.of("done", "1");
-        } else if (sql.startsWith("select user as name") && !replicas.isEmpty()) {
+        } else if (sql.startsWith(LISTING) && !replicas.isEmpty()) {
             return Map.of("name", "any", "client", replicas.keySet().iterator().next(), "seconds", "3600");
         } else if (sql.startsWith("show grants")) {
             return Map.of("grants", "GRANT ALL PRIVILEGES ON *.* TO `any`@`%`");

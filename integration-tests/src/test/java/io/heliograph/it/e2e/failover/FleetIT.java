@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.e2e.WritingApplication;
 import io.heliograph.it.servers.Certificates;
@@ -132,6 +133,28 @@ class FleetIT {
             assertThat(application.missingOn(master(6) - 1)).isEmpty();
         }
         assertThat(switchovers()).isEqualTo(1);
+    }
+
+    @Test
+    void when_the_cluster_is_paused_and_the_leader_dies_then_the_next_leader_admits_a_replica() throws Exception {
+        start(4);
+        admit(List.of(address(4) + "@dc1"));
+        asAdmin("heliograph pause orders --for 1h");
+        HeliographNode leader = group.awaitLeader();
+
+        databases.repoint(4, 1);
+        leader.kill9();
+
+        HeliographNode next = group.awaitLeaderAmong(group.others(leader));
+        await().atMost(MINUTE)
+                .untilAsserted(() -> assertThat(next.get(CLUSTER)
+                                .orThrow()
+                                .at("/monitoring/servers")
+                                .toString())
+                        .contains(address(4)));
+        leader.start();
+        asAdmin("heliograph resume orders");
+        await().atMost(MINUTE).until(() -> isCandidate(4));
     }
 
     @Test

@@ -267,7 +267,10 @@ final class MySqlFlavor extends Flavor {
     @Override
     public Optional<String> heartbeatQuery() {
         return Optional.of("""
-                select heartbeat_interval as heartbeat_period, count_received_heartbeats as heartbeats
+                select heartbeat_interval as heartbeat_period, count_received_heartbeats as heartbeats,
+                       if(queueing_transaction = '', timestampdiff(microsecond,
+                          greatest(last_heartbeat_timestamp, last_queued_transaction_end_queue_timestamp), now(6)) div 1000, 0)
+                       as quiet_millis
                 from performance_schema.replication_connection_configuration
                 join performance_schema.replication_connection_status using (channel_name) where channel_name = ''""");
     }

@@ -10,6 +10,7 @@ public final class OrdinaryProgress {
     /** Settings that matter only through their trend, or through the {@link ServerStatus#relayLog}. */
     private static final Set<String> COUNTERS = Set.of(
             ServerStatus.HEARTBEATS,
+            ServerStatus.QUIET_MILLIS,
             ServerStatus.RECEIVER_STATE,
             ServerStatus.BINLOG_WRITES,
             ServerStatus.RECEIVED_ACKS,

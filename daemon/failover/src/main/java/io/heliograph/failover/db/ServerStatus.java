@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.math.NumberUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,9 @@ public record ServerStatus(
     public static final String HEARTBEAT_PERIOD = "heartbeat_period";
 
     public static final String HEARTBEATS = "heartbeats";
+
+    /** The key in {@link #settings} for {@link #quietMillis}. */
+    public static final String QUIET_MILLIS = "quiet_millis";
 
     /** The key in {@link #settings} for what the receiver thread is doing, in the words of the process list. */
     public static final String RECEIVER_STATE = "receiver_state";
@@ -799,15 +803,23 @@ public record ServerStatus(
         if (hasStalledSource()) {
             return Optional.of("");
         }
-        boolean isListening = sources.size() == 1
-                && !received.isEmpty()
-                && AWAITING_EVENT.contains(settings.getOrDefault(RECEIVER_STATE, ""));
+        boolean isListening = sources.size() == 1 && !received.isEmpty() && isAwaitingEvent();
         return isListening
                         && settings.containsKey(HEARTBEATS)
                         && heartbeatPeriod().isPresent()
                         && !hasSlowHeartbeat()
                 ? Optional.of(received + " " + settings.get(HEARTBEATS))
                 : Optional.empty();
+    }
+
+    /** Whether its receiver has logged in, and waits for the next event. */
+    public boolean isAwaitingEvent() {
+        return AWAITING_EVENT.contains(settings.getOrDefault(RECEIVER_STATE, ""));
+    }
+
+    /** The time since a replica has received a heartbeat or a transaction, by its own clock; 0 if it does not say. */
+    public long quietMillis() {
+        return NumberUtils.toLong(settings.get(QUIET_MILLIS));
     }
 
     /** Whether setting its timeouts stops its applier, and discards its relay log. */

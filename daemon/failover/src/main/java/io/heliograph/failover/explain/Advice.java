@@ -88,6 +88,10 @@ public final class Advice {
         return Remedy.of("Start " + server + ", or repair the network to it.");
     }
 
+    public static Remedy repairDisk(HostPort server) {
+        return Remedy.of("Repair the disk of " + server + ", which is still running.");
+    }
+
     /** For an unreachable replica. Its start can discard its relay log, so the master must be started first. */
     public static Remedy bringBack(HostPort replica, HostPort master, ClusterView view) {
         if (!view.isDown(master)) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and
  *     had no source
  * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat
- *     from its source. It is measured between two probes; 0 unless both had a {@link ServerStatus#receiverProgress}, or
+ *     from its source. It is measured between two probes, and a MySQL replica reports its start; 0 unless both had a {@link ServerStatus#receiverProgress}, or
  *     the source {@link #isSourceSilent was silent} when the connection ended
  * @param maxWaitingCommits how many of the transactions in {@code written} can have been waiting for a semi-sync ACK;
  *     null unless its commits are known to have needed one
@@ -195,6 +195,9 @@ public record ServerHistory(
     /** Builds the histories of a cluster's servers from one node's probes. */
     public static final class Tracker {
 
+        /** A replica's own clock adds the silence before the first probe, but a clock that jumps adds no more than this. */
+        private static final long MAX_UNSEEN_SILENCE_MILLIS = 400;
+
         private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);
 
         /** The components of one address's history, with a moment for each age; null for never. */
@@ -329,7 +332,8 @@ public record ServerHistory(
                     ? heard.isPresent() && heard.equals(last.receiverProgress())
                     : entry.silenceMillis >= SILENT_AFTER_MILLIS;
             if (entry.heardAt != null && hasHeardNothing && now.isSameRun(last) && now.hasSourcesOf(last)) {
-                entry.silenceMillis = Math.max(0, start.since(entry.heardAt).toMillis());
+                long measured = Math.max(0, start.since(entry.heardAt).toMillis());
+                entry.silenceMillis = Math.clamp(now.quietMillis(), measured, measured + MAX_UNSEEN_SILENCE_MILLIS);
             } else {
                 entry.heardAt = heard.isPresent() ? end : null;
                 entry.silenceMillis = 0;

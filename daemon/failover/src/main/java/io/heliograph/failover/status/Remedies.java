@@ -89,7 +89,8 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         return switch (found.kind()) {
             case DEAD_MASTER ->
                 found.withFact(maintenanceOfMaster())
-                        .withRemedy(Advice.start(master()).or(promoteReplica()));
+                        .withRemedy(
+                                ifStalled(master()).or(Advice.start(master())).or(promoteReplica()));
             case UNREACHABLE_MASTER -> ofUnreachableMaster(found);
             case MASTER_READ_ONLY -> ofReadOnlyMaster(found);
             case WRITES_BLOCKED ->
@@ -101,7 +102,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             case UNCONFIRMED_MASTER -> ofUnconfirmedMaster(found, server);
             case DATA_CHANGED -> ofChangedServer(found, server);
             case SPLIT_BRAIN, WRITABLE_REPLICA -> ofWritable(found, server);
-            case DEAD_REPLICA -> found.withRemedy(Advice.bringBack(server, master(), view));
+            case DEAD_REPLICA -> found.withRemedy(ifStalled(server).or(Advice.bringBack(server, master(), view)));
             case REPLICATION_STOPPED, ERRANT_TRANSACTIONS ->
                 server.equals(master()) ? found.withImpact(Impact.NO_FAILOVER) : ofBrokenReplica(found, server);
             case REPLICA_LAGGING -> found.withRemedy(ifMySql(Advice.findSlowApplier(server), server));
@@ -111,6 +112,11 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             case STANDBY_CLUSTER -> found;
             default -> found.withRemedy(Advice.doctor(alias()));
         };
+    }
+
+    /** A server whose disk has stalled counts as dead, although it runs. */
+    private Remedy ifStalled(HostPort server) {
+        return at(server).server().blockedWrites() == null ? Remedy.NONE : Advice.repairDisk(server);
     }
 
     // ---- the master

@@ -294,7 +294,13 @@ public final class SimExecution<T> {
             server.setConnectRetry(1_000);
             server.setHeartbeat(ServerStatus.HEARTBEAT_SECONDS);
         });
-        if (repoint.startsReceiver() || repoint.startsApplier()) {
+        if (!server.isMariaDb()
+                && repoint.acks() == Operation.Acks.ON
+                && repoint.startsReceiver()
+                && repoint.startsApplier()) {
+            add("start replica io_thread", () -> startThreads(true, false));
+            add("start replica sql_thread", () -> startThreads(false, true));
+        } else if (repoint.startsReceiver() || repoint.startsApplier()) {
             add("start replica", () -> startThreads(repoint.startsReceiver(), repoint.startsApplier()));
         }
     }

@@ -1981,6 +1981,11 @@ public final class SimServer {
         if (source != null && (isMariaDb || (isProbe && showsHeartbeats))) {
             all.put(ServerStatus.HEARTBEAT_PERIOD, Double.toString(heartbeatSeconds));
             all.put(ServerStatus.HEARTBEATS, Long.toString(heartbeats));
+            if (!isMariaDb) {
+                all.put(
+                        ServerStatus.QUIET_MILLIS,
+                        Long.toString(servers.now() - Math.max(lastHeartbeat, lastReceivedAt)));
+            }
         }
         if (receiver == Receiver.CONNECTED) {
             all.put(

@@ -41,6 +41,8 @@ public final class MySqlAdmin implements AutoCloseable {
     /** Between two checks whether a new master has its semi-sync replicas. */
     private static final Duration REPLICA_POLL_INTERVAL = Duration.ofMillis(2);
 
+    private static final Duration RECEIVER_HEAD_START = Duration.ofMillis(60);
+
     private static final String ACCESS_DENIED_ERROR = "1227";
     private static final String BACKUP_LOCK_ERROR = "3857";
 
@@ -318,7 +320,14 @@ public final class MySqlAdmin implements AutoCloseable {
             options.addAll(flavor.firstSourceOptions());
         }
         admin.change(flavor.changeSource(options, ""));
-        start(repoint.startsReceiver(), repoint.startsApplier());
+        if (flavor.blocksLoginsUntilAck()
+                && repoint.acks() == Operation.Acks.ON
+                && repoint.startsReceiver()
+                && repoint.startsApplier()) {
+            startReceiverFirst();
+        } else {
+            start(repoint.startsReceiver(), repoint.startsApplier());
+        }
         new RefusedReceiver(admin, master).restartIfRefused();
         if (hasClients) {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
@@ -352,6 +361,17 @@ public final class MySqlAdmin implements AutoCloseable {
         if (receiver || applier) {
             admin.change(statement("start", receiver && applier ? "" : receiver ? "io_thread" : "sql_thread"));
         }
+    }
+
+    /** A new MySQL master waits for this receiver, which cannot connect while the applier starts its workers. */
+    private void startReceiverFirst() throws ServerError, IOException {
+        start(true, false);
+
+        long end = System.nanoTime() + RECEIVER_HEAD_START.toNanos();
+        while (System.nanoTime() < end && !admin.refresh().isAwaitingEvent()) {
+            LockSupport.parkNanos(REPLICA_POLL_INTERVAL.toNanos());
+        }
+        start(false, true);
     }
 
     private void configureReplica(Operation.ConfigureReplica replica) throws ServerError, IOException {

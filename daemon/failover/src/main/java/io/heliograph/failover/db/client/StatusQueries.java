@@ -241,7 +241,9 @@ final class StatusQueries {
                 return Map.of();
             }
             Map<String, String> counted = new HashMap<>(rows.isEmpty() ? Map.of() : rows.get(0));
-            counted.keySet().retainAll(List.of(ServerStatus.HEARTBEAT_PERIOD, ServerStatus.HEARTBEATS));
+            counted.keySet()
+                    .retainAll(
+                            List.of(ServerStatus.HEARTBEAT_PERIOD, ServerStatus.HEARTBEATS, ServerStatus.QUIET_MILLIS));
             return counted;
         });
     }

@@ -85,6 +85,19 @@ class StallScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {0, 130, 250, 380, 500, 750})
+    void when_mysql_replicas_report_the_start_of_their_silence_then_only_the_nodes_first_probe_adds_to_the_timeout(
+            int phaseMillis) {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.run(phaseMillis);
+
+        db1.freeze();
+
+        expectNoFailover(3_000);
+        sim.expect("the failover starts", 480, () -> sim.cluster().reparentOrNull() != null);
+    }
+
+    @ParameterizedTest
     @CsvSource({
         MARIADB + ", 3000, true",
         MARIADB + ", 3000, false",

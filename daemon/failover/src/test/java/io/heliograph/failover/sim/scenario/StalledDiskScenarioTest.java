@@ -3,6 +3,7 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.sim.Setup;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,11 @@ class StalledDiskScenarioTest extends Scenario {
 
         expectNoFailover(30_000);
         expectReplacement(7_000);
+        sim.expect(
+                "advice for the old master",
+                10_000,
+                () -> sim.status().conditions().stream()
+                        .anyMatch(each -> each.remedy().equals(Advice.repairDisk(db1.address()))));
         db1.setDiskStalled(false);
         sim.expect("the old master is a replica", 60_000, () -> {
             assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();

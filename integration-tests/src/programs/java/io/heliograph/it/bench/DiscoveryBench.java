@@ -2,30 +2,25 @@ package io.heliograph.it.bench;
 
 import io.heliograph.it.bench.FakeServerHost.Order;
 import io.heliograph.it.daemon.HeliographNode;
-import io.heliograph.it.servers.Certificates;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.IntStream;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.Awaitility;
 
 /**
- * Measures what discovery costs in healthy clusters that have admitted ranges. Two runs differ by more than that cost,
+ * Measures what discovery costs in healthy clusters. Two runs differ by more than that cost,
  * so one run attributes the CPU time. Discovery has a thread of its own, and its queries share the thread of the
  * probes. Each counts like a probe's round trip, although that has several queries.
  */
 final class DiscoveryBench {
 
     private static final double MAX_PERCENT = 5;
-    private static final Duration WARM_UP = Duration.ofMinutes(1);
-    private static final Duration PERIOD = Duration.ofMinutes(2);
+    private static final Duration REST = Duration.ofSeconds(30);
+    private static final Duration PERIOD = Duration.ofSeconds(90);
 
     /** Totals since the start, of all nodes. Times are in nanoseconds. */
     private record Totals(
@@ -34,32 +29,36 @@ final class DiscoveryBench {
     private DiscoveryBench() {}
 
     static void measure(Report report, int count) throws Exception {
-        try (Certificates ca = new Certificates();
-                MonitoringBench fleet = new MonitoringBench(report, count, issue(ca, count))) {
-            fleet.apply(false, (cluster, number) -> FakeDatabases.address(cluster, number) + "@dc" + number);
-            Bench.progress("admitting ranges");
-            for (int cluster = 0; cluster < count; cluster++) {
-                fleet.bench
-                        .leader()
-                        .patch("/v1/clusters/" + Bench.alias(cluster), Map.of("admit", ranges(cluster)))
-                        .orThrow();
-            }
-            Bench.progress("resting for " + WARM_UP.plus(PERIOD).toSeconds() + " s");
-            Thread.sleep(WARM_UP);
+        try (MonitoringBench fleet = new MonitoringBench(report, count)) {
+            fleet.apply(false);
+            awaitRest(fleet.bench.leader());
+            Bench.progress("measuring for " + PERIOD.toSeconds() + " s");
             Totals before = totals(fleet);
             Thread.sleep(PERIOD);
             Totals after = totals(fleet);
             report(report, count, before, after);
-            int problems = fleet.bench
-                    .leader()
-                    .get("/v1/status")
-                    .orThrow()
-                    .path("problemCount")
-                    .asInt();
+            int problems = problems(fleet.bench.leader());
             if (problems > 0) {
                 throw new IllegalStateException("the status has " + problems + " problems");
             }
         }
+    }
+
+    /** The leader records each new server once, which can take minutes while the nodes are overloaded. */
+    private static void awaitRest(HeliographNode leader) {
+        AtomicLong last = new AtomicLong();
+        Awaitility.await("a healthy fleet and an idle log")
+                .atMost(Bench.TIMEOUT)
+                .pollInterval(Duration.ofSeconds(5))
+                .during(REST)
+                .until(() -> {
+                    long index = leader.requireStatus().path("commitIndex").asLong();
+                    return last.getAndSet(index) == index && problems(leader) == 0;
+                });
+    }
+
+    private static int problems(HeliographNode leader) {
+        return leader.get("/v1/status").orThrow().path("problemCount").asInt();
     }
 
     private static void report(Report report, int count, Totals before, Totals after) {
@@ -70,8 +69,8 @@ final class DiscoveryBench {
         double ofThread = 100 * (after.discoveryCpu - before.discoveryCpu) / cpu;
         double ofQueries = 100 * (after.probeCpu - before.probeCpu) / cpu * listings / roundTrips;
         report.add(
-                "CPU of three nodes that monitor " + count + " clusters with ranges, in cores",
-                Report.format(cpu / PERIOD.toNanos()));
+                "CPU of three nodes that monitor " + count + " clusters, of one core",
+                percent(100 * cpu / PERIOD.toNanos()));
         report.add("… share of discovery's thread", percent(ofThread));
         report.add("… share of its queries, " + listings + " of " + roundTrips + " round trips", percent(ofQueries));
         report.add("… log entries meanwhile", Long.toString(entries));
@@ -84,25 +83,6 @@ final class DiscoveryBench {
 
     private static String percent(double value) {
         return String.format(Locale.ROOT, "%.1f %%", value);
-    }
-
-    private static List<String> ranges(int cluster) {
-        return IntStream.rangeClosed(1, 3)
-                .mapToObj(number -> FakeDatabases.address(cluster, number) + "@dc" + number)
-                .toList();
-    }
-
-    private static List<Path> issue(Certificates ca, int count) {
-        Map<String, List<String>> hosts = new TreeMap<>();
-        for (int cluster = 0; cluster < count; cluster++) {
-            for (int number = 1; number <= 3; number++) {
-                hosts.computeIfAbsent(FakeDatabases.subnet(cluster, number), _ -> new ArrayList<>())
-                        .add(FakeDatabases.host(cluster, number));
-            }
-        }
-        return hosts.entrySet().stream()
-                .map(subnet -> ca.issue(subnet.getKey(), String.join(",", subnet.getValue())))
-                .toList();
     }
 
     private static Totals totals(MonitoringBench fleet) throws IOException {

@@ -39,24 +39,23 @@ final class FakeDatabases implements AutoCloseable {
 
     private final List<Host> hosts = new ArrayList<>();
 
-    /** @param certificates a directory for each {@link #subnet}, with that name; empty for no TLS */
-    FakeDatabases(int clusters, List<Path> certificates) throws IOException {
+    FakeDatabases(int clusters) throws IOException {
         for (int first = 0; first < clusters; first += CLUSTERS_PER_PROCESS) {
             int end = Math.min(clusters, first + CLUSTERS_PER_PROCESS);
-            ProcessBuilder command = new ProcessBuilder(
-                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                    "-Xmx256m",
-                    "-XX:+UseSerialGC",
-                    "-XX:TieredStopAtLevel=1",
-                    "-Dio.netty.leakDetection.level=disabled",
-                    "-cp",
-                    System.getProperty("java.class.path"),
-                    FakeServerHost.class.getName(),
-                    Integer.toString(first),
-                    Integer.toString(end));
-            certificates.forEach(each -> command.command().add(each.toString()));
-            Process process =
-                    command.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+            Process process = new ProcessBuilder(
+                            Path.of(System.getProperty("java.home"), "bin", "java")
+                                    .toString(),
+                            "-Xmx256m",
+                            "-XX:+UseSerialGC",
+                            "-XX:TieredStopAtLevel=1",
+                            "-Dio.netty.leakDetection.level=disabled",
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            FakeServerHost.class.getName(),
+                            Integer.toString(first),
+                            Integer.toString(end))
+                    .redirectError(ProcessBuilder.Redirect.INHERIT)
+                    .start();
             hosts.add(new Host(first, end, process, process.outputWriter(), process.inputReader()));
         }
         for (Host host : hosts) {
@@ -67,11 +66,7 @@ final class FakeDatabases implements AutoCloseable {
     }
 
     static String host(int cluster, int number) {
-        return subnet(cluster, number) + "." + (1 + cluster % 250);
-    }
-
-    static String subnet(int cluster, int number) {
-        return "127." + (10 + number) + "." + cluster / 250;
+        return "127." + (10 + number) + "." + cluster / 250 + "." + (1 + cluster % 250);
     }
 
     static String address(int cluster, int number) {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -15,10 +14,7 @@ import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import io.netty.handler.ssl.SslContext;
-import io.netty.handler.ssl.SslContextBuilder;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.InputStreamReader;
 import java.nio.ByteOrder;
 import java.util.HashMap;
@@ -31,7 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A process of {@link FakeDatabases}: serves a range of clusters over the MySQL protocol, on one thread. Reads lines of
@@ -79,21 +74,11 @@ final class FakeServerHost {
     private final Map<Integer, Integer> probeRoundTrips = new HashMap<>();
     private final Map<Integer, Integer> listings = new HashMap<>();
 
-    /** By {@link FakeDatabases#subnet}; empty without TLS. */
-    private final Map<String, SslContext> tls = new HashMap<>();
-
     private FakeServerHost() {}
 
-    /** @param arguments the number of the first cluster, that after the last, and the certificate of each subnet */
+    /** @param arguments the number of the first cluster, and that after the last */
     public static void main(String[] arguments) throws Exception {
         FakeServerHost host = new FakeServerHost();
-        for (int i = 2; i < arguments.length; i++) {
-            File directory = new File(arguments[i]);
-            host.tls.put(
-                    directory.getName(),
-                    SslContextBuilder.forServer(new File(directory, "node.pem"), new File(directory, "node.key"))
-                            .build());
-        }
         for (int cluster = Integer.parseInt(arguments[0]); cluster < Integer.parseInt(arguments[1]); cluster++) {
             for (int number = 1; number <= 3; number++) {
                 host.start(cluster, number);
@@ -135,18 +120,16 @@ final class FakeServerHost {
                     protected void initChannel(Channel channel) {
                         track.accept(channel);
                         channel.pipeline()
-                                .addLast("frames", frames())
-                                .addLast(new Session(cluster, server, tls.get(FakeDatabases.subnet(cluster, number))));
+                                .addLast(
+                                        new LengthFieldBasedFrameDecoder(
+                                                ByteOrder.LITTLE_ENDIAN, 1 << 20, 0, 3, 1, 0, true),
+                                        new Session(cluster, server));
                     }
                 })
                 .bind(host, FakeServer.PORT)
                 .sync()
                 .channel();
         loop.execute(() -> track.accept(port));
-    }
-
-    private static ChannelHandler frames() {
-        return new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, 1 << 20, 0, 3, 1, 0, true);
     }
 
     private String carryOut(Order order, int cluster, String dataCentre) {
@@ -193,11 +176,10 @@ final class FakeServerHost {
     private final class Session extends SimpleChannelInboundHandler<ByteBuf> {
         private static final int HEADER_BYTES = 4;
         private static final int COM_QUERY = 3;
-        private static final int SSL_REQUEST_BYTES = 32;
 
         private final int cluster;
         private final FakeServer server;
-        private final @Nullable SslContext tls;
+
         private boolean isLoggedIn;
         private boolean hasStatement;
 
@@ -206,8 +188,7 @@ final class FakeServerHost {
 
         private int sequence;
 
-        Session(int cluster, FakeServer server, @Nullable SslContext tls) {
-            this.tls = tls;
+        Session(int cluster, FakeServer server) {
             this.cluster = cluster;
             this.server = server;
         }
@@ -238,14 +219,6 @@ final class FakeServerHost {
                 client.close();
                 return;
             }
-            if (!isLoggedIn && tls != null && message.readableBytes() == HEADER_BYTES + SSL_REQUEST_BYTES) {
-                // the old decoder passes on what it has read of the handshake
-                client.pipeline()
-                        .addAfter("frames", "tls", tls.newHandler(client.alloc()))
-                        .addAfter("tls", "secure-frames", frames())
-                        .remove("frames");
-                return;
-            }
             int length = Math.min(MAX_STATEMENT, message.readableBytes() - HEADER_BYTES - 1);
             String sql = isLoggedIn ? message.toString(HEADER_BYTES + 1, length, ISO_8859_1) : "";
             Map<String, String> row = isLoggedIn ? server.execute(sql) : null;
@@ -258,7 +231,7 @@ final class FakeServerHost {
             if (!isAdmin && sql.startsWith(FakeServer.LISTING)) {
                 listings.merge(cluster, 1, Integer::sum);
             }
-            sequence = message.getByte(HEADER_BYTES - 1) + 1;
+            sequence = isLoggedIn ? 1 : 2;
             isLoggedIn = true;
             ByteBuf out = client.alloc().buffer(row == null ? 16 : 1024);
             if (row == null) {

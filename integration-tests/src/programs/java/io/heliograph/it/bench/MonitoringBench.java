@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -47,18 +46,11 @@ final class MonitoringBench implements AutoCloseable {
     final Bench bench;
 
     MonitoringBench(Report report, int count) throws IOException {
-        this(report, count, List.of());
-    }
-
-    /** @param certificates see {@link FakeDatabases}; the nodes verify them */
-    MonitoringBench(Report report, int count, List<Path> certificates) throws IOException {
         this.report = report;
         this.count = count;
-        this.databases = new FakeDatabases(count, certificates);
+        this.databases = new FakeDatabases(count);
         Map<String, Object> login = Map.of("user", "any", "password-file", password.toString());
-        Map<String, Object> monitor = new HashMap<>(login);
-        certificates.forEach(each -> monitor.put("ca", each.resolve("ca.pem").toString()));
-        this.bench = new Bench(report, Map.of("mysql", monitor, "replication", login));
+        this.bench = new Bench(report, Map.of("mysql", login, "replication", login));
         bench.group.awaitNewestFormats();
     }
 

@@ -4,11 +4,15 @@ groups:
   - name: heliograph
     rules:
       # One alert for each problem of heliograph status. Only the nodes with a quorum count, because a node that is cut
-      # off blames the others. An alert cannot resolve until the group has had one leader for 30 seconds.
+      # off blames the others. An alert cannot resolve until the group has had one leader for 30 seconds. The labels cluster
+      # and node come from subject, because a target can have its own labels with those names.
       - alert: HeliographCritical
         expr: |
           max by (job, condition, cluster, node, store) (
-            heliograph_problem{severity="critical"} and on (job, instance) heliograph_raft_has_quorum == 1
+            label_replace(
+              label_replace(heliograph_problem{severity="critical"}, "cluster", "$1", "subject", "cluster/(.*)|.*"),
+              "node", "$1", "subject", "node/(.*)|.*"
+            ) and on (job, instance) heliograph_raft_has_quorum == 1
             or ALERTS{alertname="HeliographCritical", alertstate="firing"}
               unless on (job) (heliograph_raft_has_quorum == 1 and heliograph_raft_term == heliograph_raft_term offset 30s)
           )
@@ -22,7 +26,10 @@ groups:
       - alert: HeliographWarning
         expr: |
           max by (job, condition, cluster, node, store) (
-            heliograph_problem{severity="warning", condition!="operation-running"} and on (job, instance) heliograph_raft_has_quorum == 1
+            label_replace(
+              label_replace(heliograph_problem{severity="warning", condition!="operation-running"}, "cluster", "$1", "subject", "cluster/(.*)|.*"),
+              "node", "$1", "subject", "node/(.*)|.*"
+            ) and on (job, instance) heliograph_raft_has_quorum == 1
             or ALERTS{alertname="HeliographWarning", alertstate="firing"}
               unless on (job) (heliograph_raft_has_quorum == 1 and heliograph_raft_term == heliograph_raft_term offset 30s)
           )

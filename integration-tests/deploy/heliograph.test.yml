@@ -52,10 +52,10 @@ tests:
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1"}', values: '1x80' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc2"}', values: '1x80' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc3"}', values: '0x80' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc2",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="users",condition="replica-lagging",severity="warning"}', values: '1x11 stale' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="users",condition="operation-running",severity="warning"}', values: '1x80' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="node/dc3",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc2",subject="node/dc3",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="cluster/users",cluster="users",condition="replica-lagging",severity="warning"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="cluster/users",cluster="users",condition="operation-running",severity="warning"}', values: '1x80' }
       - { series: 'heliograph_problem{job="heliograph",instance="dc3",condition="no-quorum",severity="critical"}', values: '1x80' }
     alert_rule_test:
       - eval_time: 15s
@@ -89,8 +89,8 @@ tests:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x11 0x19 1x40' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1"}', values: '1x11 0x19 1x40' }
       - { series: 'heliograph_raft_term{job="heliograph",instance="dc1"}', values: '1x31 2x40' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="users",condition="replica-lagging",severity="warning"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="node/dc3",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="cluster/users",cluster="users",condition="replica-lagging",severity="warning"}', values: '1x11 stale' }
     promql_expr_test:
       - expr: 'count by (alertname, condition) (ALERTS{alertstate="firing"})'
         eval_time: 7m
@@ -114,7 +114,7 @@ tests:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x11 stale' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1"}', values: '1x11 stale' }
       - { series: 'heliograph_raft_term{job="heliograph",instance="dc1"}', values: '1x11 stale' }
-      - { series: 'heliograph_problem{job="heliograph",instance="dc1",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",subject="node/dc3",node="dc3",condition="old-master",severity="critical"}', values: '1x11 stale' }
     promql_expr_test:
       - expr: 'count by (alertname, condition) (ALERTS{alertstate="firing"})'
         eval_time: 20m
@@ -129,3 +129,20 @@ tests:
         eval_time: 1m
         exp_samples:
           - { value: 1, labels: '{alertname="HeliographNoLeader"}' }
+
+  - name: the labels cluster and node of a target neither name an alert, nor merge or split alerts
+    interval: 15s
+    input_series:
+      - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1",cluster="k8s",node="vm1"}', values: '1x80' }
+      - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc2",cluster="k8s",node="vm2"}', values: '1x80' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="k8s",node="vm1",exported_cluster="orders",subject="cluster/orders",condition="dead-master",severity="critical"}', values: '1x80' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc2",cluster="k8s",node="vm2",exported_cluster="orders",subject="cluster/orders",condition="dead-master",severity="critical"}', values: '1x80' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="k8s",node="vm1",exported_cluster="users",subject="cluster/users",condition="dead-master",severity="critical"}', values: '1x80' }
+      - { series: 'heliograph_problem{job="heliograph",instance="dc1",cluster="k8s",node="vm1",exported_node="dc3",subject="node/dc3",condition="node-down",severity="warning"}', values: '1x80' }
+    promql_expr_test:
+      - expr: 'count by (condition, cluster, node) (ALERTS{alertstate="firing", condition!=""})'
+        eval_time: 2m
+        exp_samples:
+          - { value: 1, labels: '{condition="dead-master", cluster="orders"}' }
+          - { value: 1, labels: '{condition="dead-master", cluster="users"}' }
+          - { value: 1, labels: '{condition="node-down", node="dc3"}' }

@@ -175,7 +175,7 @@ public final class Daemon implements AutoCloseable {
 
         SelfCheck check = new SelfCheck(file, loader, configuration, InstantSource.system());
         parts.add(PeriodicTask.start("self-check", SelfCheck.PAUSE, check::round));
-        List<Receiver> receivers = Receivers.of(configuration.notifications());
+        List<Receiver> receivers = Receivers.of(configuration.notifications(), () -> Long.toHexString(log.group()));
         Notifier notifier = parts.add(new Notifier(
                 log,
                 machine::state,
@@ -274,11 +274,8 @@ public final class Daemon implements AutoCloseable {
                         NewerMasters.PAUSE,
                         () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
                 .start();
-        if (!receivers.isEmpty()) {
-            parts.add(new PeriodicTask(
-                            "notifier", Notifier.PAUSE, () -> notifier.round(health::cachedProblems, writes)))
-                    .start();
-        }
+        parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(health::cachedProblems, writes)))
+                .start();
         DisputedMasters disputes =
                 new DisputedMasters(log, machine::state, delivery, alias -> isDecided(writes.submitAlias(alias)));
         parts.add(PeriodicTask.start("disputed-masters", DisputedMasters.PAUSE, disputes::round));

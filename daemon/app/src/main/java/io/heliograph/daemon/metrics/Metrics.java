@@ -351,7 +351,14 @@ public final class Metrics implements DeliveryMetrics {
                                         "node",
                                         nameOf(problem, Subject.Type.NODE),
                                         "store",
-                                        problem.subject().store()))),
+                                        problem.subject().store(),
+                                        // Prometheus renames a label that its target has, too, so the alert rules rely
+                                        // on this one
+                                        "subject",
+                                        problem.subject().type().name().toLowerCase(Locale.ROOT) + "/"
+                                                + (problem.subject().type() == Subject.Type.GROUP
+                                                        ? ""
+                                                        : problem.subject().name())))),
                 true);
         clusterConditions.register(
                 rowsOf(now.problems().stream()

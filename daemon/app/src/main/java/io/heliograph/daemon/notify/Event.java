@@ -21,12 +21,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A master change, what a failover has left on its old master, or a condition.
  *
- * @param id the name of the condition, or the result of {@link #idOf} for a master change
+ * @param id a word for the impact and one for each condition, or the result of {@link #idOf} for a master change
  * @param json as {@code docs/how-to/on-call.md} shows it. Each field is one line without control characters,
  *     whatever a caller, a database or a hook has put into it
  */
@@ -35,6 +36,9 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
     private static final ActiveCondition RECOVERY =
             ActiveCondition.of(Condition.NONE, "all is well again", Remedy.NONE);
     private static final int MAX_OTHERS = 10;
+
+    /** Begins each word of an id that stands for a critical condition. */
+    private static final String CRITICAL_MARK = "!";
 
     /** The order of sending. */
     enum Priority {
@@ -124,15 +128,17 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                 array.addObject().put("subject", each.subject().toString())));
         // the id changes when a condition of the subject begins, ends or gets worse, but not with its details,
         // such as the cause of an old master
-        String id = condition.kind().text() + "@" + condition.server() + " " + condition.impact()
-                + others.stream()
-                        .filter(each -> each.subject().equals(subject)
-                                && (condition.kind() != Condition.OLD_MASTER || problems.contains(each)))
-                        .map(each -> " " + each.condition().kind().text() + "@"
-                                + each.condition().server())
-                        .distinct()
-                        .sorted()
-                        .collect(Collectors.joining());
+        String id = Stream.concat(
+                        Stream.of(worst),
+                        others.stream()
+                                .filter(each -> each.subject().equals(subject)
+                                        && (condition.kind() != Condition.OLD_MASTER || problems.contains(each))))
+                .map(each -> (each.severity() == Severity.CRITICAL ? CRITICAL_MARK : "")
+                        + each.condition().kind().text() + "@"
+                        + each.condition().server())
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(" ", condition.impact() + " ", ""));
         return new Event(
                 condition.severity() == Severity.CRITICAL ? Priority.CRITICAL : Priority.WARNING,
                 subject,
@@ -218,6 +224,14 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
             linked.put("runbook", base + json.path("runbook").asText());
         }
         return new Event(priority, subject, id, linked);
+    }
+
+    /** Whether it has a critical condition that an earlier event of its subject did not have. */
+    boolean hasCriticalBeyond(String earlierId) {
+        List<String> earlier = List.of(earlierId.split(" ", -1));
+        return priority == Priority.CRITICAL
+                && Stream.of(id.split(" ", -1))
+                        .anyMatch(word -> word.startsWith(CRITICAL_MARK) && !earlier.contains(word));
     }
 
     boolean isMasterChange() {

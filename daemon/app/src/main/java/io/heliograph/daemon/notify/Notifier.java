@@ -55,8 +55,10 @@ public final class Notifier implements AutoCloseable {
     private static final Duration COPY_TIMEOUT = Duration.ofSeconds(30);
     /** Short, because a new leader sends nothing while it waits for an unreachable member. */
     private static final Duration INHERIT_TIMEOUT = Duration.ofSeconds(3);
-    /** A leader does not take up older master changes, for example when a group gets its first receiver. */
+    /** A leader does not take up older master changes. */
     private static final Duration MAX_EVENT_AGE = Duration.ofHours(1);
+    /** A group's first receiver gets no master change that is older than this. */
+    private static final Duration MAX_FIRST_EVENT_AGE = Duration.ofSeconds(10);
     /** Limits the memory that a receiver costs while it is down. */
     private static final int MAX_CHANGES = 10_000;
     /** A condition that ends sooner is not sent. */
@@ -140,11 +142,14 @@ public final class Notifier implements AutoCloseable {
      * @return the pause before the next call
      */
     public Duration round(Supplier<Health> health, WriteService writes) {
-        if (!log.status().isLeader()) {
+        if (outboxes.isEmpty()) {
+            skipChanges(health, writes);
+            return PAUSE;
+        } else if (!log.status().isLeader()) {
             follow(health);
             return PAUSE;
         }
-        if (progress.isEmpty() && !outboxes.isEmpty()) {
+        if (progress.isEmpty()) {
             inheritOpenAlerts();
             if (!log.status().isLeader()) {
                 return PAUSE;
@@ -152,6 +157,18 @@ public final class Notifier implements AutoCloseable {
         }
         Instant now = clock.instant();
         List<MasterChange> history = state.get().history().all();
+        if (state.get().notified() == 0) {
+            // never 0 again, so that a later leader sends all that this one could not
+            writes.append(new Command.RecordNotified(history.stream()
+                    .filter(change ->
+                            Outbox.hasLasted(Instant.ofEpochMilli(change.decidedAt()), MAX_FIRST_EVENT_AGE, now))
+                    .mapToLong(change -> change.revision().value())
+                    .max()
+                    .orElse(1)));
+            if (state.get().notified() == 0) {
+                return PAUSE;
+            }
+        }
         updateChanges(history, now);
         updateConditions(Problems.of(health.get()), now);
         List<Event> events = conditions(MIN_CONDITION_DURATION, now);
@@ -167,6 +184,19 @@ public final class Notifier implements AutoCloseable {
         }
         recordAccepted(history, writes);
         return PAUSE;
+    }
+
+    /**
+     * Once notifications have been turned off, the changes of master are no news when they are turned on again. Another
+     * node may still have receivers, and then sends them when it leads.
+     */
+    private void skipChanges(Supplier<Health> health, WriteService writes) {
+        if (log.status().isLeader()
+                && state.get().notified() > 0
+                && health.get().problems().stream()
+                        .noneMatch(each -> each.condition().kind() == Condition.CONFIGURATION_DIFFERS)) {
+            recordAccepted(state.get().history().all(), writes);
+        }
     }
 
     private void follow(Supplier<Health> health) {

@@ -168,6 +168,8 @@ final class Outbox {
 
     private void start(Queue queue, Instant now) {
         List<Event> events = new ArrayList<>();
+        Event first = queue.events.getFirst();
+        boolean isNewCritical = first.hasCriticalBeyond(reported.getOrDefault(first.subject(), UNKNOWN));
         int length = 0;
         for (Event event : queue.events) {
             length += event.text().length() + 1;
@@ -179,8 +181,8 @@ final class Outbox {
                 reported.put(event.subject(), UNKNOWN); // even an attempt that fails can have arrived
             }
         }
-        queue.attempt = new Attempt(
-                events, now, receiver.send(events.size() == 1 ? events.get(0).json() : message(events)));
+        ObjectNode json = events.size() == 1 ? first.json() : message(events);
+        queue.attempt = new Attempt(events, now, isNewCritical ? receiver.sendNewCritical(json) : receiver.send(json));
     }
 
     private static ObjectNode message(List<Event> events) {

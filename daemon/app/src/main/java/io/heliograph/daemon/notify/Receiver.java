@@ -54,6 +54,11 @@ public interface Receiver extends AutoCloseable {
      */
     CompletableFuture<Result> send(ObjectNode event);
 
+    /** As {@link #send}, for a critical problem that this receiver may not have been told of. */
+    default CompletableFuture<Result> sendNewCritical(ObjectNode event) {
+        return send(event);
+    }
+
     @Override
     default void close() {}
 }

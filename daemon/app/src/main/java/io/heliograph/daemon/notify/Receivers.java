@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.process.ProgramRunner;
+import io.heliograph.kv.ErrorMessages;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,6 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /** The configured receivers of notifications: a command, and a {@link Webhook}. */
 public final class Receivers {
@@ -22,9 +24,10 @@ public final class Receivers {
     /**
      * Opens the receivers; the caller closes them.
      *
+     * @param group returns a text that no other group has
      * @throws java.io.UncheckedIOException if the secret file cannot be read
      */
-    public static List<Receiver> of(Configuration.Notifications settings) {
+    public static List<Receiver> of(Configuration.Notifications settings, Supplier<String> group) {
         List<Receiver> receivers = new ArrayList<>();
         Path command = settings.command();
         if (command != null) {
@@ -32,7 +35,7 @@ public final class Receivers {
                     new Program(command.toString(), new ProgramRunner(settings.timeout(), "notifications.timeout")));
         }
         if (settings.url() != null) {
-            receivers.add(new Webhook(settings.url(), settings, System.getenv()));
+            receivers.add(new Webhook(settings.url(), settings, group, System.getenv()));
         }
         return receivers;
     }
@@ -44,7 +47,7 @@ public final class Receivers {
      */
     public static Map<String, String> test(Configuration.Notifications settings) {
         Map<Receiver, CompletableFuture<Receiver.Result>> tests = new LinkedHashMap<>();
-        for (Receiver each : of(settings)) {
+        for (Receiver each : of(settings, () -> "test")) {
             tests.put(
                     each,
                     each.send(testEvent("warning", ""))
@@ -78,7 +81,7 @@ public final class Receivers {
                     variables.put("HELIOGRAPH_EVENT_" + field.toUpperCase(Locale.ROOT), value.asText()));
             String id = UUID.randomUUID().toString();
             CompletableFuture<Result> result = runner.run(id, List.of(name), variables, event + "\n")
-                    .exceptionally(Throwable::toString)
+                    .exceptionally(ErrorMessages::oneLine)
                     .thenApply(error -> error.isEmpty() ? Result.ACCEPTED : new Result(Outcome.FAILED, error));
             var unused = result.whenComplete((ended, cancelled) -> runner.kill(id));
             return result;

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
 import okhttp3.Call;
 import okhttp3.Credentials;
 import okhttp3.HttpUrl;
@@ -39,7 +39,6 @@ import okhttp3.Protocol;
 import okhttp3.Request;
 import okhttp3.RequestBody;
 import okhttp3.Response;
-import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,14 +55,13 @@ final class Webhook implements Receiver {
     private static final int TOO_MANY_REQUESTS = 429;
     /** A longer {@code Retry-After} is more likely a mistake than a reason to hold back an alert. */
     private static final Duration MAX_RETRY_AFTER = Duration.ofMinutes(5);
-    /** PagerDuty rejects a longer summary. */
-    private static final int MAX_SUMMARY = 1024;
 
     private static final String PROXY_AUTHORIZATION = "Proxy-Authorization";
     private static final MediaType JSON = MediaType.get("application/json");
 
     private final HttpUrl url;
     private final Notifications settings;
+    private final Supplier<String> group;
     private final @Nullable SecretFile secret;
     private final OkHttpClient http;
     private final ExecutorService threads = Executors.newCachedThreadPool(new DefaultThreadFactory("webhook", true));
@@ -76,9 +74,11 @@ final class Webhook implements Receiver {
     private final String proxyError;
 
     /**
+     * @param group see {@link PagerDuty}
      * @param environment has the variables that name a proxy
      */
-    Webhook(String url, Notifications settings, Map<String, String> environment) {
+    Webhook(String url, Notifications settings, Supplier<String> group, Map<String, String> environment) {
+        this.group = group;
         this.url = HttpUrl.get(url);
         this.settings = settings;
         this.secret = secret(settings.secretFile());
@@ -142,22 +142,47 @@ final class Webhook implements Receiver {
 
     @Override
     public CompletableFuture<Result> send(ObjectNode event) {
+        return send(event, false);
+    }
+
+    @Override
+    public CompletableFuture<Result> sendNewCritical(ObjectNode event) {
+        return send(event, true);
+    }
+
+    private CompletableFuture<Result> send(ObjectNode event, boolean isNewCritical) {
         if (!proxyError.isEmpty()) {
             return CompletableFuture.completedFuture(new Result(Outcome.UNAVAILABLE, proxyError));
         }
-        ObjectNode body = body(settings.form(), event, secret);
+        List<ObjectNode> bodies = settings.form() == NotificationForm.PAGERDUTY
+                ? new PagerDuty(secret == null ? "" : secret.get(), group.get()).requests(event, isNewCritical)
+                : List.of(body(settings.form(), event));
+        List<Call> calls = bodies.stream().map(this::call).toList();
+        // OkHttp's own timeout would not end a DNS lookup
+        CompletableFuture<Result> result = CompletableFuture.supplyAsync(() -> executeInOrder(calls), threads)
+                .completeOnTimeout(timedOut(), settings.timeout().toMillis(), TimeUnit.MILLISECONDS);
+        var unused = result.whenComplete((ended, cancelled) -> calls.forEach(Call::cancel));
+        return result;
+    }
+
+    private Call call(ObjectNode body) {
         Request.Builder request = new Request.Builder()
                 .url(url)
                 .post(RequestBody.create(body.toString().getBytes(StandardCharsets.UTF_8), JSON));
         if (secret != null && settings.form() != NotificationForm.PAGERDUTY) {
             request.header("Authorization", "Bearer " + secret.get());
         }
-        Call call = http.newCall(request.build());
-        // OkHttp's own timeout would not end a DNS lookup
-        CompletableFuture<Result> result = CompletableFuture.supplyAsync(() -> execute(call), threads)
-                .completeOnTimeout(timedOut(), settings.timeout().toMillis(), TimeUnit.MILLISECONDS);
-        var unused = result.whenComplete((ended, cancelled) -> call.cancel());
-        return result;
+        return http.newCall(request.build());
+    }
+
+    private Result executeInOrder(List<Call> calls) {
+        for (Call call : calls) {
+            Result result = execute(call);
+            if (result.outcome() != Outcome.ACCEPTED) {
+                return result;
+            }
+        }
+        return Result.ACCEPTED;
     }
 
     private Result timedOut() {
@@ -230,18 +255,15 @@ final class Webhook implements Receiver {
                 .replaceAll("(?i)@(?=(channel|here|all|everyone)\\b)", "@ ");
     }
 
-    /** The request body in the receiver's format. PagerDuty shows plain text. */
-    static ObjectNode body(NotificationForm form, ObjectNode event, @Nullable SecretFile secret) {
+    /** The request body in the receiver's format; see also {@link PagerDuty}. */
+    static ObjectNode body(NotificationForm form, ObjectNode event) {
         String text = event.path("text").asText();
-        String severity = event.path("severity").asText();
-        String subjectType =
-                Stream.of("node", "group").filter(event::has).findFirst().orElse("cluster");
-        String subject = event.path(subjectType).asText();
+        String subject = event.path(PagerDuty.subjectType(event)).asText();
         String link = event.path("url").asText();
         String runbook = event.path("runbook").asText();
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         return switch (form) {
-            case EVENT -> event;
+            case EVENT, PAGERDUTY -> event;
             case SLACK ->
                 body.put(
                         "text",
@@ -275,28 +297,6 @@ final class Webhook implements Receiver {
                             .put("type", "Action.OpenUrl")
                             .put("title", "Runbook")
                             .put("url", runbook);
-                }
-                yield body;
-            }
-            case PAGERDUTY -> {
-                boolean isResolved = severity.equals("ok");
-                body.put("routing_key", secret == null ? "" : secret.get())
-                        .put("event_action", isResolved ? "resolve" : "trigger")
-                        .put("dedup_key", "heliograph/" + (event.has("cluster") ? "" : subjectType + "/") + subject);
-                if (!isResolved) {
-                    body.putObject("payload")
-                            .put("summary", StringUtils.left(text, MAX_SUMMARY))
-                            .put("source", subject)
-                            .put("severity", severity);
-                    if (!link.isEmpty()) {
-                        body.putArray("links").addObject().put("href", link).put("text", "Show " + subject);
-                    }
-                    if (!runbook.isEmpty()) {
-                        body.withArrayProperty("links")
-                                .addObject()
-                                .put("href", runbook)
-                                .put("text", "Runbook");
-                    }
                 }
                 yield body;
             }

@@ -77,8 +77,8 @@ class MetricsTest {
                         .filter(line ->
                                 line.matches("heliograph_(failover_ready|cluster_condition|problem|named_master).*")))
                 .containsExactlyInAnyOrder(
-                        "heliograph_problem{cluster=\"\",condition=\"store-down\",node=\"dc1\",severity=\"warning\",store=\"consul\"} 1.0",
-                        "heliograph_problem{cluster=\"orders\",condition=\"dead-master\",node=\"\",severity=\"critical\",store=\"\"} 1.0",
+                        "heliograph_problem{cluster=\"\",condition=\"store-down\",node=\"dc1\",severity=\"warning\",store=\"consul\",subject=\"node/dc1\"} 1.0",
+                        "heliograph_problem{cluster=\"orders\",condition=\"dead-master\",node=\"\",severity=\"critical\",store=\"\",subject=\"cluster/orders\"} 1.0",
                         "heliograph_named_master{cluster=\"orders\",data_centre=\"dc3\",master=\"db3:3306\"} 1.0",
                         "heliograph_failover_ready{auto=\"true\",cluster=\"orders\"} 0.0",
                         "heliograph_failover_ready{auto=\"false\",cluster=\"users\"} 1.0",

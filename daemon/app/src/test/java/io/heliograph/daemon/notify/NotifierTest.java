@@ -24,11 +24,8 @@ import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
 import io.heliograph.failover.model.ClusterStatus;
-import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.FreePorts;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -42,7 +39,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -76,9 +72,6 @@ class NotifierTest {
             return hanging.get(hanging.size() - 1);
         }
     }
-
-    @TempDir
-    private Path directory;
 
     private final FakeClock clock = new FakeClock();
     private final List<String> received = new ArrayList<>();
@@ -196,7 +189,14 @@ class NotifierTest {
         assertThat(program).hasSize(2);
         assertThat(node.state.machine().state().notified())
                 .as("the next leader must send them to the other receiver")
-                .isZero();
+                .isLessThan(node.state
+                        .machine()
+                        .state()
+                        .history()
+                        .all()
+                        .getFirst()
+                        .revision()
+                        .value());
         notifier = notifier(); // of the next leader
         rounds(3);
         assertThat(received).containsExactly("a 127.0.0.2:1", "a 127.0.0.3:1");
@@ -292,23 +292,23 @@ class NotifierTest {
         assertThat(events).extracting(event -> event.path("url").asText()).containsOnly(link);
         String runbook = "http://127.0.0.1:" + node.port() + "/docs/runbooks/dead-master.md";
         assertThat(events).extracting(event -> event.path("runbook").asText()).containsExactly(runbook, "", "");
-        assertThat(Webhook.body(NotificationForm.SLACK, events.get(0), null).toString())
+        assertThat(Webhook.body(NotificationForm.SLACK, events.get(0)).toString())
                 .isEqualTo("{\"text\":\"" + sentence + "\\n" + link + "\\nRunbook: " + runbook + "\"}");
-        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null).findValuesAsText("url"))
+        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0)).findValuesAsText("url"))
                 .containsExactly(link, runbook);
-        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null)
+        assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0))
                         .at("/attachments/0/content/body/0/text")
                         .asText())
                 .isEqualTo(sentence);
-        Path key = Files.writeString(directory.resolve("key"), "0123456789abcdef0123456789abcdef\n");
-        ObjectNode alert = Webhook.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
+        ObjectNode alert = alertOf(events.get(0));
         assertThat(alert.findValuesAsText("href")).containsExactly(link, runbook);
-        assertThat(alert.path("routing_key").asText()).hasSize(32);
+        assertThat(alert.path("routing_key").asText()).isEqualTo("key");
         assertThat(alert.path("event_action").asText()).isEqualTo("trigger");
         assertThat(alert.at("/payload/severity").asText()).isEqualTo("critical");
-        ObjectNode end = Webhook.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key));
-        assertThat(end.path("event_action").asText()).isEqualTo("resolve");
-        assertThat(end.path("dedup_key")).isEqualTo(alert.path("dedup_key"));
+    }
+
+    private static ObjectNode alertOf(ObjectNode event) {
+        return new PagerDuty("key", "group").requests(event, false).getLast();
     }
 
     /** PagerDuty rejects an alert without a source. */
@@ -318,10 +318,8 @@ class NotifierTest {
         for (Subject.Type type : Subject.Type.values()) {
             Subject subject = new Subject(type, "a", "");
             List<Problem> found = List.of(new Problem(subject, DEAD.conditions().get(0)));
-            alerts.add(Webhook.body(
-                    NotificationForm.PAGERDUTY,
-                    Event.of(subject, found, clock.instant(), clock.instant()).json(),
-                    null));
+            alerts.add(alertOf(
+                    Event.of(subject, found, clock.instant(), clock.instant()).json()));
         }
 
         assertThat(alerts)
@@ -369,9 +367,7 @@ class NotifierTest {
                 .anyMatch(text -> text.contains("a does not respond"));
         assertThat(events).anyMatch(event -> event.path("url").asText().endsWith("/#/nodes"));
         assertThat(events)
-                .extracting(event -> Webhook.body(NotificationForm.PAGERDUTY, event, null)
-                        .path("dedup_key")
-                        .asText())
+                .extracting(event -> alertOf(event).path("dedup_key").asText())
                 .doesNotHaveDuplicates();
     }
 
@@ -655,8 +651,8 @@ class NotifierTest {
         ObjectNode event = events.get(0);
         assertThat(event.toString()).doesNotContain("\\");
         String escaped = "x?~! id &lt;!channel&gt; &amp; @ here [a] (b)?";
-        assertThat(Webhook.body(NotificationForm.SLACK, event, null).toString()).contains(escaped);
-        assertThat(Webhook.body(NotificationForm.TEAMS, event, null).toString()).contains(escaped);
+        assertThat(Webhook.body(NotificationForm.SLACK, event).toString()).contains(escaped);
+        assertThat(Webhook.body(NotificationForm.TEAMS, event).toString()).contains(escaped);
     }
 
     @Test
@@ -670,5 +666,22 @@ class NotifierTest {
         }
 
         assertThat(received).containsExactly("a dead-master");
+    }
+
+    @Test
+    void when_notifications_are_turned_on_for_the_first_time_or_again_then_earlier_changes_are_not_sent() {
+        for (int master = 1; master < 7; master += 3) {
+            notifier = notifier(new Receiver[0]);
+            publish("a", master);
+            publish("a", master + 1);
+            rounds(30);
+
+            notifier = notifier();
+            rounds(2);
+            publish("a", master + 2);
+            rounds(2);
+        }
+
+        assertThat(received).containsExactly("a 127.0.0.3:1", "a 127.0.0.6:1");
     }
 }

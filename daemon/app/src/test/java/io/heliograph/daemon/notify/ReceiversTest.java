@@ -102,7 +102,10 @@ class ReceiversTest {
 
     private static Result post(String url, String proxy, Map<String, String> environment) {
         try (Receiver webhook = new Webhook(
-                url, new Notifications(null, url, NotificationForm.EVENT, null, proxy, LONG), environment)) {
+                url,
+                new Notifications(null, url, NotificationForm.EVENT, null, proxy, LONG),
+                () -> "group",
+                environment)) {
             return webhook.send(EVENT).join();
         }
     }
@@ -120,7 +123,7 @@ class ReceiversTest {
 
     @Test
     void when_nothing_is_configured_then_there_is_no_receiver() {
-        assertThat(Receivers.of(Defaults.NOTIFICATIONS)).isEmpty();
+        assertThat(Receivers.of(Defaults.NOTIFICATIONS, () -> "group")).isEmpty();
     }
 
     /** uvicorn drops the body of a request that offers HTTP/2. */
@@ -238,7 +241,8 @@ class ReceiversTest {
 
     @Test
     void when_a_program_runs_then_it_gets_the_event_but_not_the_environment_of_the_node() throws IOException {
-        try (Receiver program = Receivers.of(program("cat > in; env > variables; echo no route; exit 3", LONG))
+        try (Receiver program = Receivers.of(
+                        program("cat > in; env > variables; echo no route; exit 3", LONG), () -> "group")
                 .get(0)) {
             assertThat(program.send(EVENT).join()).isEqualTo(new Result(Outcome.FAILED, "exit code 3: no route"));
         }
@@ -265,7 +269,8 @@ class ReceiversTest {
     @Test
     void when_the_receiver_is_closed_while_programs_start_then_each_is_killed() throws IOException {
         List<CompletableFuture<Result>> attempts;
-        try (Receiver program = Receivers.of(program("exec sleep 60", LONG)).get(0)) {
+        try (Receiver program =
+                Receivers.of(program("exec sleep 60", LONG), () -> "group").get(0)) {
             attempts = Stream.generate(() -> program.send(EVENT)).limit(20).toList();
         }
 
@@ -278,7 +283,8 @@ class ReceiversTest {
 
     @Test
     void when_an_attempt_is_cancelled_then_the_children_of_the_program_are_killed() throws IOException {
-        try (Receiver program = Receivers.of(program("sleep 60 & echo $! > pid.new; mv pid.new pid; wait", LONG))
+        try (Receiver program = Receivers.of(
+                        program("sleep 60 & echo $! > pid.new; mv pid.new pid; wait", LONG), () -> "group")
                 .get(0)) {
             CompletableFuture<Result> attempt = program.send(EVENT);
             await().atMost(Patience.seconds(10)).until(() -> Files.exists(directory.resolve("pid")));

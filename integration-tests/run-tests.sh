@@ -91,7 +91,7 @@ case "$suite" in
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
   stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql pgbouncer mysql-9 openssl cc) ;;
   interfaces)
-    servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium prometheus kubernetes openssl curl jq etcd patroni repmgr)
+    servers=(consul consul-template zookeeper mariadb postgresql haproxy pgbouncer chromium prometheus kubernetes openssl curl jq etcd patroni repmgr)
     integration_tags='!(quick | ci | ha | raft | stores)'
     ;;
   current-servers) # repeats tests of the other suites; ZooKeeper comes from the tests' own libraries

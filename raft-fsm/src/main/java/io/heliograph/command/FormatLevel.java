@@ -4,6 +4,7 @@ import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
 import io.heliograph.command.failover.AddressRange;
 import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.command.failover.ServerState;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class FormatLevel {
     /** The level from which the keys of a renamed cluster's old alias follow its master. */
     public static final int FORMER_ALIASES = 2;
 
+    /** The level from which other clusters' changes of master do not displace all of a cluster's own. */
+    public static final int OLDER_CHANGES = 2;
+
     /** What this version can read. */
     public static final Support SUPPORTED = new Support(
             2,
@@ -55,6 +59,11 @@ public final class FormatLevel {
                             "heliograph.log.FailoverRestrictions.avoided_data_centres",
                             Command.MaintainDataCentre.LEVEL),
                     Map.entry("heliograph.log.GroupState.former_heads", FORMER_ALIASES),
+                    Map.entry("heliograph.log.GroupState.older_changes", OLDER_CHANGES),
+                    Map.entry("heliograph.log.Rebuild.is_unacknowledged", Rebuild.ACKNOWLEDGEMENT_LEVEL),
+                    Map.entry(
+                            "heliograph.log.ReparentFact.REPARENT_FACT_CHOSEN_IN_DATA_CENTRE",
+                            Command.MaintainDataCentre.LEVEL),
                     Map.entry("heliograph.log.Command.confirm_token", RESTORED),
                     Map.entry("heliograph.log.Command.verify_master", RESTORED),
                     Map.entry("heliograph.log.AccessTokens.suspension", RESTORED),

@@ -244,6 +244,7 @@ final class ClusterCommands {
         former.headsOf(cluster.alias()).forEach(head -> former.add(head, next));
         former.add(cluster.head(), next);
         now.history().updateAll(change -> change.alias().equals(cluster.alias()) ? change.withAlias(next) : change);
+        now.history().older().rename(cluster.alias(), next);
     }
 
     private Done removeCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
@@ -254,6 +255,7 @@ final class ClusterCommands {
                 .headsOf(cluster.alias())
                 .forEach(now.clusters().formerAliases()::remove);
         now.clusters().remove(cluster.alias());
+        now.history().older().remove(cluster.alias());
         pruneReplicaList(now, index, cluster);
         return done;
     }
@@ -263,6 +265,7 @@ final class ClusterCommands {
             now.desired().owning(head).ifPresent(set -> publisher.delete(now, index, set));
         }
         now.clusters().remove(cluster.alias());
+        now.history().older().remove(cluster.alias());
         pruneReplicaList(now, index, cluster);
         return now.desired()
                 .owning(cluster.head())

@@ -95,6 +95,7 @@ final class GroupCommands {
         old.clusters().formerAliases().byHead().forEach(next.clusters().formerAliases()::add);
         next.setDataCentreMaintenance(old.dataCentreMaintenance());
         old.history().all().forEach(next.history()::add);
+        old.history().older().all().forEach(next.history().older()::add);
         next.setTokens(TokenCommands.restored(old.tokens(), admin));
         next.setStores(old.stores());
         next.setNotified(old.notified());

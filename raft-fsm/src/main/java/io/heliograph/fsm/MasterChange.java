@@ -61,6 +61,11 @@ public record MasterChange(
         return with(steps, loss, lossRevision, outcomeAtPromotionOrNull);
     }
 
+    /** Keeps the outcome, which an entry of the first format level derives from its timeline. */
+    MasterChange withoutTimeline() {
+        return with(List.of(), loss, lossRevision, outcomeAtPromotion());
+    }
+
     MasterChange with(MeasuredLoss measured, Revision recorded) {
         return with(timeline, measured, recorded.value(), outcomeAtPromotionOrNull);
     }

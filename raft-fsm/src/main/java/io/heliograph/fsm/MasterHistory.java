@@ -1,6 +1,7 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.Command.RecordLoss;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
 import io.heliograph.kv.Revision;
@@ -10,12 +11,14 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last {@value #CAPACITY} master changes of all clusters.
+ * The last {@value #CAPACITY} master changes of all clusters. From {@link FormatLevel#OLDER_CHANGES} on, each cluster also keeps a few older ones.
  *
  * <p>Threads: written by the state machine's thread only, read by any. {@link #hash} needs the lock of the state
  * machine.
@@ -32,6 +35,8 @@ public final class MasterHistory {
 
     private volatile List<MasterChange> history = List.of();
 
+    private final OlderChanges older = new OlderChanges();
+
     /** An index of {@code all}, which {@link #of} builds when it is first needed. */
     private record Index(List<MasterChange> all, Map<String, List<MasterChange>> byAlias) {}
 
@@ -43,12 +48,22 @@ public final class MasterHistory {
     /** The entries of the last {@link #hash}, with their hashes. */
     private IdentityHashMap<MasterChange, Long> hashes = new IdentityHashMap<>();
 
-    /** Returns all, oldest first; immutable. The changes of one log entry share a revision, and appear together. */
+    /** Returns the last {@value #CAPACITY}, oldest first; immutable. The changes of one log entry share a revision, and appear together. */
     public List<MasterChange> all() {
         return history;
     }
 
-    /** Returns those of one cluster, oldest first; immutable. */
+    /** Whether a change is not older than {@link #all}. */
+    public boolean isRecent(MasterChange change) {
+        List<MasterChange> all = history;
+        return !all.isEmpty() && !all.getFirst().revision().isNewerThan(change.revision());
+    }
+
+    OlderChanges older() {
+        return older;
+    }
+
+    /** Returns those of one cluster, including the older ones, oldest first; immutable. */
     @SuppressWarnings("ReferenceEquality") // each change makes a new list
     public List<MasterChange> of(String alias) {
         List<MasterChange> all = history;
@@ -59,7 +74,17 @@ public final class MasterHistory {
                     all.stream().collect(Collectors.groupingBy(MasterChange::alias, Collectors.toUnmodifiableList())));
             index = current;
         }
-        return current.byAlias().getOrDefault(alias, List.of());
+        List<MasterChange> recent = current.byAlias().getOrDefault(alias, List.of());
+        List<MasterChange> before = older.of(alias);
+        // a change can have moved since the recent ones were read
+        return before.isEmpty()
+                ? recent
+                : Stream.concat(
+                                before.stream()
+                                        .filter(change -> recent.isEmpty()
+                                                || recent.getFirst().revision().isNewerThan(change.revision())),
+                                recent.stream())
+                        .toList();
     }
 
     /** Returns the last change of a cluster in which this server was the old master. */
@@ -77,7 +102,7 @@ public final class MasterHistory {
             hash = 31 * hash + ofChange;
         }
         hashes = current;
-        return hash;
+        return hash + older.hash();
     }
 
     /** Copies the timeline of a reparent to its entry, if it has changed the master. */
@@ -100,19 +125,17 @@ public final class MasterHistory {
     /** Returns whether that has changed an entry. */
     boolean recordLoss(RecordLoss command, Revision recorded) {
         List<MasterChange> before = history;
-        history = before.stream()
-                .map(each -> each.revision().value() == command.revision()
-                                && each.alias().equals(command.alias())
-                                && !command.loss().equals(each.loss())
-                        ? each.with(command.loss(), recorded)
-                        : each)
-                .toList();
-        return !history.equals(before);
+        UnaryOperator<MasterChange> record = each -> each.revision().value() == command.revision()
+                        && each.alias().equals(command.alias())
+                        && !command.loss().equals(each.loss())
+                ? each.with(command.loss(), recorded)
+                : each;
+        history = before.stream().map(record).toList();
+        return older.update(command.alias(), record) || !history.equals(before);
     }
 
     void updateAll(UnaryOperator<MasterChange> change) {
         draft().replaceAll(change);
-        flush();
     }
 
     void add(MasterChange change) {
@@ -124,12 +147,20 @@ public final class MasterHistory {
         return draft;
     }
 
-    /** Shows the changes of a log entry or a snapshot to the readers. */
-    void flush() {
+    /**
+     * Shows the changes of a log entry or a snapshot to the readers.
+     *
+     * @param keepsOlder by alias, whether a displaced change joins the {@link OlderChanges}
+     */
+    void flush(Predicate<String> keepsOlder) {
         if (draft == null) {
             return;
         }
-        List<MasterChange> next = draft.subList(Math.max(0, draft.size() - CAPACITY), draft.size());
+        int displaced = Math.max(0, draft.size() - CAPACITY);
+        draft.subList(0, displaced).stream()
+                .filter(change -> keepsOlder.test(change.alias()))
+                .forEach(older::add);
+        List<MasterChange> next = draft.subList(displaced, draft.size());
         draft = null;
         int chars = 0;
         for (int i = next.size() - 1; i >= 0; i--) {

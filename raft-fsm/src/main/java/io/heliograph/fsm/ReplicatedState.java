@@ -221,8 +221,13 @@ public final class ReplicatedState {
         group = number;
     }
 
+    void flushHistory() {
+        history.flush(alias ->
+                level >= FormatLevel.OLDER_CHANGES && clusters.get(alias).isPresent());
+    }
+
     void applied(long index) {
-        history.flush();
+        flushHistory();
         lastIndex = index;
     }
 }

@@ -145,7 +145,7 @@ final class ServerCommands {
         } else if (server == null) {
             RegisteredCluster next = known.withRestrictions(known.restrictions().withoutCooldown())
                     .withRejectedPublish(null);
-            RoleState reviewed = known.roles().withReviewedLosses();
+            RoleState reviewed = known.roles().withReviewedLosses().withAcknowledgedRebuilds();
             next = reviewed.equals(known.roles()) ? next : next.withRoles(reviewed);
             now.clusters().put(next);
             return new CommandResult.Done(next.revision(), !next.equals(known), List.of());

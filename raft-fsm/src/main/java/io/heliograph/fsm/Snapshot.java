@@ -50,11 +50,13 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             long droppedStamp,
             List<String> unverifiedAliases,
             Map<String, String> formerHeads,
-            Map<String, Pause> dataCentreMaintenance) {
+            Map<String, Pause> dataCentreMaintenance,
+            List<MasterChange> olderChanges) {
         static GroupState of(
                 String name,
                 ReplicatedState state,
                 List<MasterChange> history,
+                List<MasterChange> olderChanges,
                 List<LatestWrites.LatestWrite> latestWrites) {
             return new GroupState(
                     name,
@@ -79,7 +81,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.latestWrites().droppedStamp(),
                     state.clusters().unverified(),
                     state.clusters().formerAliases().byHead(),
-                    state.dataCentreMaintenance());
+                    state.dataCentreMaintenance(),
+                    olderChanges);
         }
     }
 
@@ -102,6 +105,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                         groupName,
                         state,
                         state.history().all(),
+                        state.history().older().all(),
                         state.latestWrites().all()),
                 state.desired().all().stream().map(StoredWriteSet::of).toList(),
                 List.copyOf(state.clusters().all()));
@@ -124,7 +128,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         group.formerHeads.forEach(state.clusters().formerAliases()::add);
         state.setDataCentreMaintenance(group.dataCentreMaintenance);
         group.history.forEach(state.history()::add);
-        state.history().flush();
+        state.flushHistory();
+        group.olderChanges.forEach(state.history().older()::add);
         state.setTokens(group.tokens);
         state.setStores(new KnownStores(group.stores));
         state.setNotified(group.notified);
@@ -141,7 +146,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
      * so each is hashed only when it has changed.
      */
     static long hash(String groupName, ReplicatedState state) {
-        GroupState withoutLists = GroupState.of(groupName, state, List.of(), List.of());
+        GroupState withoutLists = GroupState.of(groupName, state, List.of(), List.of(), List.of());
         return hash(ByteBuffer.allocate(4 * Long.BYTES)
                 .putLong(state.level())
                 .putLong(hash(GROUP.encode(withoutLists))

@@ -279,7 +279,7 @@ public final class StateMachine {
         ReplicatedState old = state;
         ReplicatedState next = GroupCommands.nextEpoch(old, group, storesEpoch, admin);
         amendments.forEach(command -> decide(next, old.lastIndex(), command, ""));
-        next.history().flush();
+        next.flushHistory();
         publisher.forgetNewMasters();
         next.markRestored(); // again, because RaiseEpoch resets it
         return snapshots.encode(next);

@@ -132,7 +132,8 @@ final class Commands {
                                                     3, IPV6.address(), "1700000001", "0-1:1-8", "earlier", true),
                                             new Rebuild.Progress(5, 6),
                                             new Reparent.Wait("no-donor", null, "why", Remedy.of("do", "run")),
-                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
+                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")),
+                                            false)),
                             null),
                     IPV6.address(),
                     ServerState.INITIAL

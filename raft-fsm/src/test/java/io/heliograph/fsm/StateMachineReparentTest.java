@@ -409,7 +409,7 @@ class StateMachineReparentTest {
         long before = Snapshot.hash("group", state);
 
         state.history().add(history().get(0).with(List.of()));
-        state.history().flush();
+        state.history().flush(_ -> false);
 
         assertThat(Snapshot.hash("group", state)).isNotEqualTo(before);
     }

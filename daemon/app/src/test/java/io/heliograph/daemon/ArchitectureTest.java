@@ -100,7 +100,7 @@ class ArchitectureTest {
             command.remedy: net
             fsm: kv net format command command.failover
             raft:
-            raft.atomix: raft raft.atomix.log raft.atomix.membership raft.atomix.server raft.atomix.snapshot raft.net
+            raft.atomix: kv raft raft.atomix.log raft.atomix.membership raft.atomix.server raft.atomix.snapshot raft.net
             raft.atomix.log: raft
             raft.atomix.membership: raft raft.atomix.log raft.net
             raft.atomix.server: raft raft.atomix.log raft.atomix.membership raft.atomix.snapshot raft.net

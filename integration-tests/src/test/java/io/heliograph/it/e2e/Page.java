@@ -91,6 +91,21 @@ public record Page(Browser browser) implements AutoCloseable {
         awaitText("dialog [data-phase=done]", outcome);
     }
 
+    /** Confirms the open dialog, and waits until it shows its form again, with these parts of an error. */
+    public void fail(String label, String reason, String... error) {
+        type("reason", reason);
+        press("//dialog", label);
+        awaitText("dialog [data-phase=form] #dialog-error", error);
+    }
+
+    /** The content of a visible field; empty if it is hidden. */
+    public String value(String field) {
+        return browser.run(
+                        "const [field] = document.getElementsByName(arguments[0]); return field.checkVisibility() ? field.value : ''",
+                        field)
+                .asText();
+    }
+
     /** Confirms the open dialog, and closes it after these parts of the outcome. */
     public void complete(String label, String reason, String... outcome) {
         confirm(label, reason, outcome);

@@ -128,6 +128,13 @@ public final class Browser implements AutoCloseable {
         inSession("POST", element + "/value", Map.of("text", text));
     }
 
+    /** Presses Enter in the element that has the focus. */
+    public void pressEnter() {
+        String focused =
+                inSession("GET", "/element/active", Map.of()).elements().next().asText();
+        inSession("POST", "/element/" + focused + "/value", Map.of("text", "\uE007"));
+    }
+
     private String element(String xpath) {
         return "/element/"
                 + inSession("POST", "/element", Map.of("using", "xpath", "value", xpath))

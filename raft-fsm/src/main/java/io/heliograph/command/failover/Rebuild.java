@@ -2,6 +2,7 @@ package io.heliograph.command.failover;
 
 import io.heliograph.command.failover.Reparent.Wait;
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param waitingFor null while it makes progress
  * @param timeline oldest first, beginning with the attempts that have failed before it; at most
  *     {@value Reparent#MAX_STEPS} steps
+ * @param isUnacknowledged whether it has failed, and the operator has not acknowledged that
  */
 public record Rebuild(
         long id,
@@ -24,7 +26,11 @@ public record Rebuild(
         @Nullable Erasure erasure,
         Progress progress,
         @Nullable Wait waitingFor,
-        List<Step> timeline) {
+        List<Step> timeline,
+        boolean isUnacknowledged) {
+
+    /** The format level from which a failure is {@link #isUnacknowledged}. */
+    public static final int ACKNOWLEDGEMENT_LEVEL = 2;
 
     /** In order. */
     public enum Phase {
@@ -121,30 +127,30 @@ public record Rebuild(
 
     /** Enters a phase, and ends any wait. */
     public Rebuild in(Phase next) {
-        return new Rebuild(id, plan, next, erasure, progress, null, timeline);
+        return new Rebuild(id, plan, next, erasure, progress, null, timeline, isUnacknowledged);
     }
 
     /** Enters {@link Phase#COPYING}. */
     public Rebuild copying(Erasure permission) {
-        return new Rebuild(id, plan, Phase.COPYING, permission, Progress.NONE, null, timeline);
+        return new Rebuild(id, plan, Phase.COPYING, permission, Progress.NONE, null, timeline, isUnacknowledged);
     }
 
     /** Returns to {@link Phase#SAVING}, which withdraws the {@link Erasure}. */
     public Rebuild withoutErasure() {
-        return new Rebuild(id, plan, Phase.SAVING, null, Progress.NONE, null, timeline);
+        return new Rebuild(id, plan, Phase.SAVING, null, Progress.NONE, null, timeline, isUnacknowledged);
     }
 
     public Rebuild withDonor(HostPort donor) {
         Plan next = new Plan(donor, plan.method, plan.discardsErrant, plan.discardedSchemas, plan.automaticAttempt);
-        return new Rebuild(id, next, phase, erasure, progress, waitingFor, timeline);
+        return new Rebuild(id, next, phase, erasure, progress, waitingFor, timeline, isUnacknowledged);
     }
 
     public Rebuild with(Progress next) {
-        return new Rebuild(id, plan, phase, erasure, next, waitingFor, timeline);
+        return new Rebuild(id, plan, phase, erasure, next, waitingFor, timeline, isUnacknowledged);
     }
 
     public Rebuild withWait(@Nullable Wait wait) {
-        return new Rebuild(id, plan, phase, erasure, progress, wait, timeline);
+        return new Rebuild(id, plan, phase, erasure, progress, wait, timeline, isUnacknowledged);
     }
 
     /** Appends to the timeline. */
@@ -156,6 +162,21 @@ public record Rebuild(
                 erasure,
                 progress,
                 waitingFor,
-                Step.shortened(Stream.concat(timeline.stream(), Stream.of(step)).toList()));
+                Step.shortened(Stream.concat(timeline.stream(), Stream.of(step)).toList()),
+                isUnacknowledged);
+    }
+
+    public Rebuild withUnacknowledged(boolean next) {
+        return new Rebuild(id, plan, phase, erasure, progress, waitingFor, timeline, next);
+    }
+
+    /** Drops what the current attempt was about to erase. Earlier attempts keep their steps. */
+    public Rebuild withoutAnnouncedLoss() {
+        List<Step> steps = new ArrayList<>(timeline);
+        int copying = steps.stream().map(Step::type).toList().lastIndexOf(Step.Type.COPYING);
+        while (copying > 0 && steps.get(copying - 1).type() == Step.Type.DATA_LOSS) {
+            steps.remove(--copying);
+        }
+        return new Rebuild(id, plan, phase, erasure, progress, waitingFor, steps, isUnacknowledged);
     }
 }

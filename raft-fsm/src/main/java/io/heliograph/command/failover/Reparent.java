@@ -129,7 +129,9 @@ public record Reparent(
          */
         REPROMOTION,
         /** The operator has forced a failover to a replica that could not apply its relay log at that time. */
-        DISCARDS_RELAY_LOG
+        DISCARDS_RELAY_LOG,
+        /** The operator has named a data centre, and the preflight has chosen the candidate there. */
+        CHOSEN_IN_DATA_CENTRE
     }
 
     /**

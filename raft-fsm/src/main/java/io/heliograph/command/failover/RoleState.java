@@ -173,6 +173,11 @@ public record RoleState(long version, Protection protection, MasterState master,
         return withEach(all(ServerState::hasUnreviewedLoss), its -> its.with(new NoLossProof.Refuted(true)));
     }
 
+    /** Ends the problems of failed rebuilds that have left their servers complete. */
+    public RoleState withAcknowledgedRebuilds() {
+        return withEach(all(ServerState::hasUnacknowledgedRebuild), ServerState::withAcknowledgedRebuild);
+    }
+
     public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
         return with(server, its -> its.withRebuild(rebuild));
     }
@@ -183,7 +188,7 @@ public record RoleState(long version, Protection protection, MasterState master,
         List<Step> earlier = last == null || last.phase() == Rebuild.Phase.COMPLETED ? List.of() : last.timeline();
         return withRebuild(
                 server,
-                new Rebuild(version, plan, Rebuild.Phase.PREPARING, null, Rebuild.Progress.NONE, null, earlier)
+                new Rebuild(version, plan, Rebuild.Phase.PREPARING, null, Rebuild.Progress.NONE, null, earlier, false)
                         .with(started));
     }
 

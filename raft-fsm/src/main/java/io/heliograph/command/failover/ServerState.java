@@ -250,7 +250,18 @@ public record ServerState(
                         isDiverged() ? union(identity.acceptedGtids, verdict.gtids()) : identity.acceptedGtids)
                 .with(Verdict.CONSISTENT)
                 .with(Completeness.COMPLETE)
-                .withMissingSchemas(missingSchemas().accepted());
+                .withMissingSchemas(missingSchemas().accepted())
+                .withAcknowledgedRebuild();
+    }
+
+    public boolean hasUnacknowledgedRebuild() {
+        Rebuild last = rebuild();
+        return last != null && last.isUnacknowledged();
+    }
+
+    ServerState withAcknowledgedRebuild() {
+        Rebuild last = rebuild();
+        return last == null ? this : withRebuild(last.withUnacknowledged(false));
     }
 
     /** Adds GTIDs that the server may hold. It becomes unchecked, unless it is diverged. */

@@ -3,6 +3,7 @@ package io.heliograph.raft.atomix;
 import com.google.common.primitives.Longs;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.CommitOutcome.Committed;
 import io.heliograph.raft.CommitOutcome.Reason;
@@ -384,7 +385,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
             return new CompletableFuture<@Nullable Void>()
                     .completeOnTimeout(null, RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS)
                     .thenCompose(paused -> send(kind, request, timeout, deadlineNanos))
-                    .exceptionally(failure -> new Unknown("internal error: " + failure.getMessage()));
+                    .exceptionally(failure -> new Unknown("internal error: " + ErrorMessages.oneLine(failure)));
         });
     }
 
@@ -415,7 +416,8 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
                     }
                     RequestFailedException rejection = RequestFailedException.in(failure);
                     if (rejection == null) {
-                        return new Unknown("no response from the leader, " + leader + ": " + failure.getMessage());
+                        return new Unknown(
+                                "no response from the leader, " + leader + ": " + ErrorMessages.oneLine(failure));
                     }
 
                     return new Rejected(

@@ -1,5 +1,6 @@
 package io.heliograph.raft.net;
 
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.net.HostPort;
 import io.heliograph.net.NameLookup;
 import io.heliograph.raft.RequestFailedException;
@@ -127,7 +128,7 @@ final class MemberLink {
         }
         return connection()
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
-                        new RequestFailedException(String.valueOf(failure.getMessage()), failure)))
+                        new RequestFailedException(ErrorMessages.oneLine(failure), failure)))
                 .thenCompose(connection -> connection.send(subject, request, timeout));
     }
 

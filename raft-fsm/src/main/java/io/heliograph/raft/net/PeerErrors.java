@@ -1,6 +1,7 @@
 package io.heliograph.raft.net;
 
 import com.google.common.base.Throwables;
+import io.heliograph.kv.ErrorMessages;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
@@ -45,7 +46,7 @@ final class PeerErrors {
             }
         }
         Throwable shown = cause instanceof DecoderException && cause.getCause() != null ? cause.getCause() : cause;
-        return sanitize(shown.getMessage() == null ? shown.getClass().getSimpleName() : shown.getMessage());
+        return sanitize(shown.getMessage() == null ? ErrorMessages.kindOf(shown) : shown.getMessage());
     }
 
     /** Whether the certificate is not signed by a trusted CA, including the case of another CA with the same name. */

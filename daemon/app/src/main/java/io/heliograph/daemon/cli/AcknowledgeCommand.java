@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "acknowledge",
         description = {
-            "End the cooldown that follows an automatic failover, and the problems publish-rejected and lost-writes.",
+            "End the cooldown that follows an automatic failover, and the problems of a rejected publish, lost writes and a failed rebuild.",
             "During the cooldown, which lasts up to an hour by default, the cluster does not fail over"
                     + " automatically again. If the master is dead and nothing else blocks its failover, this"
                     + " command starts that failover at once."
@@ -28,7 +28,7 @@ final class AcknowledgeCommand extends WriteCommand {
     String summary(JsonNode response) {
         return summary(
                 response,
-                alias + " is now free of a cooldown, and of the problems publish-rejected and lost-writes",
+                alias + " is now free of a cooldown, and of the problems that needed an acknowledgement",
                 alias + " is not in cooldown");
     }
 }

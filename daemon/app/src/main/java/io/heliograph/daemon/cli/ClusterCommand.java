@@ -57,26 +57,17 @@ final class ClusterCommand {
             }
             return print(clusters, () -> {
                 Table table = new Table(
-                        List.of(
-                                "ALIAS",
-                                "MASTER",
-                                "REVISION",
-                                "AUTO-FAILOVER",
-                                "DC",
-                                "READINESS",
-                                "STATE",
-                                "CONDITION"),
-                        "STATE");
+                        List.of("ALIAS", "MASTER", "AUTO-FAILOVER", "DC", "READINESS", "STATE", "CONDITION"), "STATE");
+
                 clusters.forEach(cluster -> table.row(
                         cluster.path("alias").asText(),
                         cluster.path("master").asText(),
-                        cluster.path("revision").asText(),
-                        ClusterText.autoFailover(cluster.path("monitoring")),
+                        cluster.hasNonNull("monitoring") ? ClusterText.autoFailover(cluster.path("monitoring")) : "",
                         dataCentreOf(cluster),
                         readiness(cluster.path("readiness")),
-                        cluster.path("severity").asText(cluster.hasNonNull("monitoring") ? "unknown" : "unmonitored"),
+                        cluster.path("severity").asText(cluster.hasNonNull("monitoring") ? "unknown" : ""),
                         condition(cluster)));
-                print(table);
+                print(table.withoutEmptyColumns());
             });
         }
 

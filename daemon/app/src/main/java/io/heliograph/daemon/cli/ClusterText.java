@@ -44,7 +44,7 @@ final class ClusterText {
         lines.add("automatic failover: " + (isAutomatic ? "on" : "off")
                 + (monitoring.path("strict").asBoolean() ? ", strict" : "")
                 + (isUnprotected(monitoring) ? ", unprotected" : "")
-                + until(", paused", monitoring.path("pausedUntil"))
+                + pauses(monitoring)
                 + until(", in cooldown", monitoring.path("cooldownUntil")));
         if (isAutomatic || monitoring.hasNonNull("maxDataLoss")) {
             lines.add("maximum data loss: " + monitoring.path("maxDataLoss").asText("none"));
@@ -231,6 +231,14 @@ final class ClusterText {
     private static boolean isUnprotected(JsonNode monitoring) {
         return monitoring.path("protected").isBoolean()
                 && !monitoring.path("protected").asBoolean();
+    }
+
+    private static String pauses(JsonNode monitoring) {
+        JsonNode own = monitoring.path("ownPausedUntil");
+        JsonNode later = monitoring.path("pausedUntil");
+        return own.isTextual() && !own.equals(later)
+                ? until(", paused", own) + until(", and with all clusters", later)
+                : until(", paused", later);
     }
 
     /** The state of automatic failover in one word. */

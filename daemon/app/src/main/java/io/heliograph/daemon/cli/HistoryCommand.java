@@ -17,6 +17,8 @@ import picocli.CommandLine.Parameters;
         footer = {"heliograph history orders --limit 5", "heliograph history orders --timeline"})
 final class HistoryCommand extends ClientCommand {
 
+    private static final int MAX_LIMIT = 1_000;
+
     @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "The name of one cluster. Default: all clusters.")
     @Nullable
     String alias;
@@ -29,20 +31,10 @@ final class HistoryCommand extends ClientCommand {
 
     @Override
     public Integer call() {
-        var found = ApiClient.texts(List.of());
-        for (JsonNode change : api().get("/v1/history")) {
-            if (found.size() < limit
-                    && (alias == null || change.path("cluster").asText().equals(alias))) {
-                found.add(change);
-            }
-        }
+        JsonNode found = api().get("/v1/history?limit=" + Math.clamp(limit, 0, MAX_LIMIT)
+                + (alias == null ? "" : "&cluster=" + ApiClient.encoded(alias)));
         if (found.isEmpty() && alias != null) {
-            // fails for a mistyped alias
-            String current = api().get(ClusterCommand.path(alias)).path("alias").asText(alias);
-            if (!current.equals(alias)) {
-                alias = current; // the cluster has been renamed
-                return call();
-            }
+            api().get(ClusterCommand.path(alias)); // fails for a mistyped alias
         }
         return print(found, () -> {
             Table table = new Table(

@@ -12,6 +12,7 @@ import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.orchestrator.OrchestratorImport;
+import io.heliograph.kv.ErrorMessages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -151,7 +152,7 @@ final class ImportConfigCommand extends CliCommand {
         } catch (CharacterCodingException e) {
             throw CliException.usage(file + ": is not UTF-8 text");
         } catch (IOException e) {
-            throw CliException.usage(file + ": cannot be read: " + e.getClass().getSimpleName());
+            throw CliException.usage(file + ": cannot be read: " + ErrorMessages.kindOf(e));
         }
     }
 
@@ -179,7 +180,7 @@ final class ImportConfigCommand extends CliCommand {
             }
             Files.writeString(target, text, StandardOpenOption.CREATE_NEW);
         } catch (IOException e) {
-            throw CliException.refused("cannot write to the directory of " + target + ": " + e)
+            throw CliException.refused("cannot write to the directory of " + target + ": " + ErrorMessages.oneLine(e))
                     .after(files.stream()
                             .filter(Files::exists)
                             .map(each -> each + " was created")

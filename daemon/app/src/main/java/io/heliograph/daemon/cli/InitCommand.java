@@ -10,6 +10,7 @@ import io.heliograph.daemon.init.Deployment.Node;
 import io.heliograph.daemon.init.Deployment.Written;
 import io.heliograph.daemon.node.DiskFailure;
 import io.heliograph.daemon.node.StartupException;
+import io.heliograph.kv.ErrorMessages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -127,7 +128,7 @@ final class InitCommand extends CliCommand {
             throw CliException.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             DiskFailure.throwIfCause(target, e);
-            throw CliException.refused("cannot create the files in " + target + ": " + e)
+            throw CliException.refused("cannot create the files in " + target + ": " + ErrorMessages.oneLine(e))
                     .after(files(target).entrySet().stream()
                             .filter(file -> !file.getValue().equals(before.get(file.getKey())))
                             .map(file -> target.relativize(file.getKey()) + " was written")
@@ -167,7 +168,7 @@ final class InitCommand extends CliCommand {
         try {
             Deployment.copyCliFiles(target, settings);
         } catch (IOException e) {
-            throw CliException.refused("--configure-cli cannot write to " + settings + ": " + e)
+            throw CliException.refused("--configure-cli cannot write to " + settings + ": " + ErrorMessages.oneLine(e))
                     .after(List.of("the files in " + target + " are complete"));
         }
     }

@@ -14,6 +14,7 @@ import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StandardOutput;
 import io.heliograph.daemon.node.StartupException;
+import io.heliograph.kv.ErrorMessages;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -236,7 +237,7 @@ public final class Main extends ClientCommand {
             case CliException known -> known;
             case ConfigurationException _ -> CliException.usage(String.valueOf(failure.getMessage()));
             case StartupException startup -> new CliException(startup.exitCode(), String.valueOf(startup.getMessage()));
-            default -> CliException.refused("unexpected error: " + failure);
+            default -> CliException.refused("unexpected error: " + ErrorMessages.oneLine(failure));
         };
     }
 

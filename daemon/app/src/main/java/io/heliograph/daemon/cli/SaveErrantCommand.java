@@ -12,6 +12,7 @@ import io.heliograph.failover.db.client.DatabaseTls;
 import io.heliograph.failover.db.client.ErrantTransactions;
 import io.heliograph.failover.db.client.SavedFile;
 import io.heliograph.failover.db.client.ServerRequest;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.TlsFiles;
@@ -80,7 +81,7 @@ final class SaveErrantCommand extends CliCommand {
             }
             return ExitCodes.DONE;
         } catch (IOException e) {
-            throw CliException.refused("cannot write to " + directory + ": " + e);
+            throw CliException.refused("cannot write to " + directory + ": " + ErrorMessages.oneLine(e));
         }
     }
 

@@ -13,6 +13,7 @@ import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.node.LoggedChange;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
+import io.heliograph.kv.ErrorMessages;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -81,7 +82,7 @@ final class SnapshotCommand {
             } catch (FileAlreadyExistsException e) {
                 throw CliException.refused(file + " already exists; nothing was written");
             } catch (IOException e) {
-                throw CliException.refused(file + " cannot be written: " + e)
+                throw CliException.refused(file + " cannot be written: " + ErrorMessages.oneLine(e))
                         .after(
                                 Files.exists(file)
                                         ? List.of("the incomplete file " + file + " was created")

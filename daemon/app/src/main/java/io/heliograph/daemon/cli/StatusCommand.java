@@ -113,7 +113,7 @@ final class StatusCommand extends ClientCommand {
             JsonNode status = read(api);
             nodes = status.path("nodes");
             printProblems(status, api);
-            printNodes(nodes);
+            printNodes(nodes, status.path("problems"));
             printStores(nodes);
         }
         return hasLeader(nodes) || followsSilentLeader(nodes) ? ExitCodes.DONE : ExitCodes.NOT_REACHABLE;
@@ -153,23 +153,25 @@ final class StatusCommand extends ClientCommand {
                                 && leader.path("id").equals(node.at("/leader/id"))));
     }
 
-    private void printNodes(JsonNode nodes) {
+    /** The positions in the Raft log matter only while a node, a store or the group has a problem. */
+    private void printNodes(JsonNode nodes, JsonNode problems) {
+        boolean showsLog = problems.valueStream().anyMatch(problem -> !problem.hasNonNull("cluster"));
         Table table = new Table(List.of("NODE", "ROLE", "TERM", "APPLIED", "SNAPSHOT", "STATE", "VERSION"), "ROLE");
         for (JsonNode node : nodes) {
             if (node.path("reachable").asBoolean()) {
                 table.row(
                         node.path("id").asText(),
                         role(node),
-                        node.path("term").asText(),
-                        node.path("lastApplied").asText(),
-                        node.path("snapshotIndex").asText(),
-                        node.path("stateDigest").asText(),
+                        showsLog ? node.path("term").asText() : "",
+                        showsLog ? node.path("lastApplied").asText() : "",
+                        showsLog ? node.path("snapshotIndex").asText() : "",
+                        showsLog ? node.path("stateDigest").asText() : "",
                         node.path("version").asText());
             } else {
                 table.row(node.path("id").asText(), "unreachable", "", "", "", "", "");
             }
         }
-        print(table);
+        print(table.withoutEmptyColumns());
         printUpgrade(nodes);
         for (JsonNode node : nodes) {
             if (node.path("reachable").asBoolean() && !node.path("hasQuorum").asBoolean()) {
@@ -215,17 +217,18 @@ final class StatusCommand extends ClientCommand {
         Table table = new Table(List.of("NODE", "STORE", "TYPE", "STATE", "PENDING", "LAG", "LAST ERROR"), "STATE");
         for (JsonNode node : nodes) {
             for (JsonNode store : node.path("stores")) {
+                boolean isBehind = store.path("pending").asLong() > 0;
                 table.row(
                         node.path("id").asText(),
                         store.path("name").asText(),
                         store.path("type").asText(),
                         store.path("state").asText(),
-                        store.path("pending").asText(),
-                        store.path("lagSeconds").asText() + " s",
+                        isBehind ? store.path("pending").asText() : "",
+                        isBehind ? store.path("lagSeconds").asText() + " s" : "",
                         store.path("lastError").asText());
             }
         }
         out().println();
-        print(table);
+        print(table.withoutEmptyColumns());
     }
 }

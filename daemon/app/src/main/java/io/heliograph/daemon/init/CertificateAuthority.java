@@ -1,6 +1,7 @@
 package io.heliograph.daemon.init;
 
 import io.heliograph.core.config.SecretFileWriter;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -81,7 +82,7 @@ final class CertificateAuthority {
                 return new CertificateAuthority(key, certificate);
             }
         } catch (IOException | GeneralSecurityException e) {
-            throw new IOException("cannot read " + file + ": " + e, e);
+            throw new IOException("cannot read " + file + ": " + ErrorMessages.oneLine(e), e);
         }
         throw new IOException(file + " has no key named '" + ALIAS + "'");
     }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.node;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
@@ -182,7 +183,7 @@ public final class DataDirectory implements AutoCloseable {
         } catch (IOException e) {
             throw e instanceof AccessDeniedException
                     ? unusable(identity.resolveSibling(""), e)
-                    : corrupted(identity, e.toString());
+                    : corrupted(identity, ErrorMessages.oneLine(e));
         }
     }
 

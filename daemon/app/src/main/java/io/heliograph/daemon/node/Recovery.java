@@ -14,6 +14,7 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.SnapshotException;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -186,7 +187,7 @@ public final class Recovery {
                 try {
                     return scratch.apply(index, command);
                 } catch (RuntimeException | AssertionError | StackOverflowError e) {
-                    failure = new Failure(index, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+                    failure = new Failure(index, Objects.requireNonNullElse(e.getMessage(), ErrorMessages.kindOf(e)));
                 }
             }
             return new byte[0];
@@ -353,7 +354,7 @@ public final class Recovery {
         } catch (IOException e) {
             throw new StartupException(
                     PARTIAL_EXIT_CODE,
-                    "the restore failed halfway: " + e + "; "
+                    "the restore failed halfway: " + ErrorMessages.oneLine(e) + "; "
                             + (Files.exists(created)
                                     ? created + " was created; " + directory.remainingRestoreStep()
                                     : "no data was deleted, so check the disk and try again"),

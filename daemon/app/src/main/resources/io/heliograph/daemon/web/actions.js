@@ -6,6 +6,7 @@ import { blockers, button, healthProblem, lossOutcome, mark, outcome, plural, ti
 
 const PROGRESS_MS = 300;
 const TYPING_MS = 300;
+const RECHECK_MS = 5000;
 const MAX_REASON = 300; // the limit of the audit log
 
 const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
@@ -37,8 +38,9 @@ export function outcomes() {
 //   form(): the content before the confirmation
 //   isReady(): whether the operator may confirm
 //   run(values): makes the change, and returns the outcome to show; may set state.progress meanwhile
-//   onConflict(): brings the form up to date after a 409; without it, the dialog ends
-function open({ title, label, form, isReady = () => true, run, onConflict }) {
+//   onConflict(): brings the form up to date after a 409
+//   isBlocked(), recheck(): whether the dry run has found a blocker, and how to repeat it
+function open({ title, label, form, isReady = () => true, run, onConflict, isBlocked = () => false, recheck }) {
   const state = { title, phase: "form", progress: nothing, result: nothing, problem: null };
   const submit = async (event) => {
     event.preventDefault();
@@ -48,11 +50,11 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
     try {
       state.update({ phase: "done", result: await run(values) });
     } catch (problem) {
-      // an invalid field, or a missing leader, has changed nothing, so that the operator can try again
-      const isOutdated = problem.status === 409 && !problem.body.timeline && !problem.body.actual && onConflict;
-      state.update({ phase: problem.status === 400 || problem.status === 503 || isOutdated ? "form" : "done", problem });
-      if (isOutdated && isVisible(state)) {
-        onConflict();
+      // the operator can try again, unless an operation has run, or the dialog was opened for another master
+      const isOver = problem.body?.timeline || problem.body?.actual;
+      state.update({ phase: isOver ? "done" : "form", problem });
+      if (!isOver && problem.status === 409 && isVisible(state)) {
+        onConflict?.();
       }
     }
     if (isVisible(state)) {
@@ -63,11 +65,12 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
   };
   const template = () => html`<form @submit=${submit} data-phase=${state.phase}>
     <h2 id="dialog-title">${title}</h2>
-    <div class="stack" ?hidden=${state.phase !== "form"}>
+    <fieldset class="stack" ?disabled=${state.phase !== "form"} ?hidden=${state.phase !== "form" && (!state.problem || Boolean(state.problem.body?.timeline))}>
       ${form()}
+      ${state.phase === "form" && isBlocked() ? html`<p>${button("Repeat the dry run", null, recheck, "small")}</p>` : nothing}
       <label>Reason <input name="reason" required pattern=".*\\S.*" maxlength=${MAX_REASON} autocomplete="off" /></label>
-    </div>
-    <div class="stack" role="status">
+    </fieldset>
+    <div id="dialog-status" class="stack" role="status" tabindex="-1">
       ${state.phase === "running" ? html`<p>Running… If you close this dialog, it continues, and the page shows its outcome.</p>${state.progress}` : state.result}
       ${state.problem ? html`<div id="dialog-error" class="stack">${failure(state.problem)}</div>` : nothing}
     </div>
@@ -76,8 +79,8 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
       ${state.phase === "form" ? html`<button class="primary" ?disabled=${!isReady()}>${label}</button>` : nothing}
     </div>
   </form>`;
-  // a hidden or disabled control would lose the focus
-  const focus = () => element.querySelector(state.phase === "form" ? "input:not([type=checkbox])" : ".end button").focus();
+  // after the confirmation, a second Enter must neither repeat the change nor close its outcome
+  const focus = () => element.querySelector(state.phase === "form" && !state.problem ? "input:not([type=checkbox])" : "#dialog-status").focus();
   state.update = (change) => {
     Object.assign(state, change);
     if (current === state) {
@@ -93,11 +96,14 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
   element.showModal();
   drawOutcomes();
   focus();
+  const timer = setInterval(() => (!isVisible(state) ? clearInterval(timer) : state.phase === "form" && isBlocked() && recheck()), RECHECK_MS);
   return state;
 }
 
-function failure({ status, message, body }) {
-  return html`<p>${mark("critical")} ${message}${status ? "" : "; the change may or may not have been made"}</p>
+function failure({ status, message, body = {} }) {
+  const isUnknown = !status || status === 504;
+  return html`<p>${mark(isUnknown ? "warning" : "critical")} ${isUnknown ? html`<strong>The outcome is unknown:</strong>` : nothing} ${message}</p>
+    ${isUnknown ? html`<p>The change may or may not have been made.</p>` : nothing}
     ${body.blockers?.length > 1 ? blockers(body.blockers) : nothing} ${body.timeline ? html`${lossOutcome(body.loss)}${outcome(body)}${timeline(body.timeline)}` : nothing}`;
 }
 
@@ -109,7 +115,7 @@ let lastDryRun = Promise.resolve();
 const sendDryRun = (...request) => (lastDryRun = lastDryRun.catch(() => {}).then(() => send(...request)));
 
 const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.body?.field === "for" && problem.body.fieldProblem ? "the duration " + problem.body.fieldProblem : problem.message}</p>
-  ${[400, 403, 409].includes(problem.status) ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
+  ${[400, 403].includes(problem.status) ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
 
 // Opens a dialog for a request whose dry run responds with a list of effects.
 //   intro: what the dialog shows first
@@ -215,6 +221,16 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
     dialog.update();
   }
 
+  // The blockers stay visible meanwhile.
+  async function recheck() {
+    const shown = plan;
+    const next = await sendDryRun("POST", path + "/" + kind, { candidate, expected: master, dryRun: true, ...options() }).catch(() => shown);
+    if (plan === shown) {
+      [plan, unforced] = [next, ignored.size ? unforced : next.blockers];
+      dialog.update();
+    }
+  }
+
   function choose({ target }) {
     candidate = target.value || undefined;
     unforced = [];
@@ -246,6 +262,7 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
     }
     const overridden = ignored.size ? unforced : [];
     return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> would be promoted in place of <code>${plan.from}</code>.</p>
+      ${isFailover && !candidate ? html`<p>The leader makes its final choice when the replicas have stopped receiving.</p>` : nothing}
       ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
       ${expectedLoss(plan)}
       ${(plan.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}
@@ -274,8 +291,8 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
 
   // The request ends after 12 seconds, also if the operation is still running. Its outcome then comes from the timeline.
   async function start(reason) {
-    // with the master and the candidate of the dry run, so that the operator gets what the dialog has shown
-    const body = { candidate: plan.to, expected: plan.from, maxLostTransactions: isFailover ? plan.lostTransactions : undefined, reason, ...options() };
+    // the operator gets what the dialog has shown; a failover chooses the best candidate once the replicas have stopped receiving
+    const body = { candidate: isFailover ? candidate : plan.to, expected: plan.from, maxLostTransactions: isFailover ? plan.lostTransactions : undefined, reason, ...options() };
     let result;
     let failed;
     [own, isSuperseded] = [null, false];
@@ -309,6 +326,8 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
       <div id="plan" class="stack" role="status">${planned()}</div>
       ${ignoreOptions()}`,
     isReady: () => plan?.blockers.length === 0,
+    isBlocked: () => plan?.blockers.length > 0,
+    recheck,
     onConflict: dryRun,
     run: async ({ reason }) => {
       const result = await start(reason);
@@ -347,6 +366,13 @@ export function rebuild({ alias, monitoring }, server) {
     dialog.update();
   }
 
+  // The blockers stay visible meanwhile.
+  async function recheck() {
+    const mine = attempt;
+    mine.plan = await sendDryRun("POST", path, { ...options, dryRun: true }).catch(() => mine.plan);
+    dialog.update();
+  }
+
   const choice = (label, name, byDefault, values) => html`<label>${label}
     <select name=${name} @change=${({ target }) => dryRun({ [name]: target.value || undefined })}>
       <option value="">${byDefault}</option>
@@ -378,6 +404,8 @@ export function rebuild({ alias, monitoring }, server) {
         : nothing}
       <label class="check"><input type="checkbox" @change=${({ target }) => dryRun({ discardErrant: target.checked })} /> <span>Discard errant transactions without saving them (<code>--discard-errant</code>)</span></label>`,
     isReady: () => attempt.plan?.blockers.length === 0,
+    isBlocked: () => attempt.plan?.blockers.length > 0,
+    recheck,
     onConflict: dryRun,
     run: async ({ reason }) => {
       const { donor, method, errantTransactions } = attempt.plan;
@@ -426,7 +454,7 @@ export function pause(alias) {
     path: pausePath(alias),
     hasDuration: true,
     body: (reason) => ({ reason }),
-    describe: (result) => done(html`Paused ${until((result.cluster?.monitoring ?? result).pausedUntil)}. Monitoring and publishing continue.`),
+    describe: (result) => done(html`Paused ${until(result.cluster?.monitoring.ownPausedUntil ?? result.pausedUntil)}. Monitoring and publishing continue.`),
   });
 }
 

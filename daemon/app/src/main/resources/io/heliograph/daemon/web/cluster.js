@@ -98,8 +98,7 @@ function probes(topology) {
 }
 
 function readiness(overview, row, { alias, monitoring, readiness, failover, conditions }) {
-  const { pausedUntil, cooldownUntil } = monitoring;
-  const hasOwnPause = pausedUntil && pausedUntil !== overview.pausedUntil; // the API gives the later of the two
+  const { ownPausedUntil, cooldownUntil } = monitoring;
   const would = readiness?.automatic ? "The leader would" : "If it were on, the leader would";
   const isBlockedBy = (name) => readiness?.blockers?.some((blocker) => blocker.name === name);
   // a condition can quote the blocker
@@ -109,10 +108,10 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
       <h2>Automatic failover <span class="soft">${failover ?? "off"}</span></h2>
       ${cooldownUntil ? button("Acknowledge…", row.denied, () => actions.acknowledge(alias), "small") : nothing}
       ${overview.pausedUntil ? button("Resume all…", overview.denied, () => actions.resume(null), "small") : nothing}
-      ${hasOwnPause ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
+      ${ownPausedUntil ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
     </div>
     ${overview.pausedUntil ? html`<p>All clusters are paused ${until(overview.pausedUntil)}.</p>` : nothing}
-    ${hasOwnPause && !isBlockedBy("paused") ? html`<p>Paused ${until(pausedUntil)}.</p>` : nothing}
+    ${ownPausedUntil ? html`<p>This cluster is paused ${until(ownPausedUntil)}.</p>` : nothing}
     ${cooldownUntil && !isBlockedBy("cooldown") ? html`<p>In cooldown ${until(cooldownUntil)}.</p>` : nothing}
     ${monitoring.autoRebuild ? html`<p>Automatic rebuild is on.</p>` : nothing}
     ${!readiness
@@ -132,16 +131,22 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
 function operation({ alias, lastOperation: last }, denied) {
   const isRunning = last && last.phase !== "done";
   const has = (type) => last?.timeline.some((step) => step.type === type);
-  if (!isRunning && (!has("aborted") || has("published"))) {
+  const key = "heliograph-dismissed/" + alias;
+  if (!isRunning && (!has("aborted") || last.to !== last.from || localStorage.getItem(key) === String(last.id))) {
     return nothing;
   }
+  const dismiss = () => {
+    localStorage.setItem(key, last.id);
+    dispatchEvent(new Event("outcomes"));
+  };
+  const title = isRunning ? `Running ${last.kind}: ${has("aborted") ? "rolling back" : last.phase}` : `The ${last.kind} was ${has("rolled-back") ? "rolled back" : "aborted"}`;
   return html`<section id="operation" class="card">
     <div class="bar">
-      <h2>${isRunning ? "Running" : "Aborted"} ${last.kind}${isRunning ? ": " + last.phase : ""}</h2>
-      ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last.kind), "small") : nothing}
+      <h2>${title}</h2>
+      ${isRunning ? button("Abort…", denied, () => actions.abort(alias, last.kind), "small") : button("Dismiss", null, dismiss, "small")}
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
-    ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted, and the other servers are being repointed.</p>` : nothing}
+    ${last.phase === "repointing" && last.to !== last.from ? html`<p><code>${last.to}</code> has been promoted, and the other servers are being repointed.</p>` : nothing}
     ${lossOutcome(last.loss)} ${outcome(last)} ${timeline(last.timeline)}
   </section>`;
 }
@@ -176,7 +181,7 @@ const EVIDENCE = { confirmed: "confirmed by", read: "read from", "last-known": "
 
 function namedMasters({ named }) {
   const card = (each) => html`<li class="card ${each.severity}" data-centre=${each.dataCentre} data-state=${each.state}>
-    <p><strong>${each.dataCentre}</strong> ${each.state === "old" ? "names an old master" : each.master || each.state === "none" ? "names" : nothing}</p>
+    <p><strong>${each.dataCentre}</strong> ${each.state === "old" ? "has an old master" : nothing}</p>
     <p class="value">${namedMaster(each)}</p>
     <p class="soft">${EVIDENCE[each.evidence]} ${each.node}/${each.store}${each.state === "old" && each.since ? html`, stale since ${time(each.since)}` : nothing}</p>
   </li>`;
@@ -187,7 +192,7 @@ function keys(cluster, row) {
   const entries = cluster.entries.map((entry) => html`<tr><td><code>${entry.key}</code></td><td><code>${entry.value}</code></td></tr>`);
   return html`<div class="bar">
       <h2>Published keys</h2>
-      ${cluster.problems.some((each) => ["publish-rejected", "lost-writes"].includes(each.name)) ? button("Acknowledge…", row.denied, () => actions.acknowledge(row.alias), "small") : nothing}
+      ${cluster.problems.some((each) => ["publish-rejected", "lost-writes", "rebuild-stalled"].includes(each.name)) ? button("Acknowledge…", row.denied, () => actions.acknowledge(row.alias), "small") : nothing}
       ${button("Publish another master…", row.denied, () => actions.publish(row), "small")} ${button("Submit…", row.denied, () => actions.submit(row.alias), "small")}
     </div>
     ${table("Keys", ["Key", "Value"], entries)}`;
@@ -211,6 +216,7 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
     ${topology
       ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${isAutomated ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>
+          ${canReparent && !row.denied && overview.rebuildDenied ? html`<p class="soft denied">Rebuild is disabled: ${overview.rebuildDenied}.</p>` : nothing}
           ${diagram(topology, row.denied, overview.rebuildDenied)} ${probes(topology)} ${rebuilds(false)}
           ${canReparent && !isAutomated ? html`<details><summary>Failover readiness</summary>${readiness(overview, row, topology)}</details>` : nothing}`
       : nothing}
@@ -219,5 +225,5 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
       <h2>History</h2>
       ${history.length === RECENT_CHANGES ? html`<a href="#/history?cluster=${encodeURIComponent(row.alias)}">All changes of ${row.alias}</a>` : nothing}
     </div>
-    ${history.length ? html`<ol class="plain">${history.map(change)}</ol>` : html`<p class="soft">The master has not changed yet.</p>`}`;
+    ${history.length ? html`<ol class="plain">${history.map(change)}</ol>` : html`<p class="soft">${row.changedAt ? html`The master last changed at ${time(row.changedAt)}. That change is no longer on record.` : "The master has not changed yet."}</p>`}`;
 }

@@ -4,10 +4,11 @@ import { forgetOutcomes, outcomes } from "./actions.js";
 import { clusterPath, listen, send, takeTokenFromLink, token } from "./api.js";
 import { clusterView, drawArrows, RECENT_CHANGES } from "./cluster.js";
 import { html, nothing, render } from "./lit-html.js";
-import { empty, mark, time } from "./parts.js";
+import { empty, mark, setOutdated, time } from "./parts.js";
 import { headline, HISTORY_LIMIT, historyView, MAX_ROWS, nodesView, overviewView, signIn } from "./views.js";
 
-const POLL_MS = 5000;
+const POLL_MS = 2000;
+const MAX_AGE_MS = 4500; // without a response for this long, the page is out of date
 const EVENT_DELAY_MS = 150; // events and keystrokes come in groups
 const MIN_INTERVAL_MS = 1000;
 const MIN_RECONNECT_MS = 1000;
@@ -23,13 +24,16 @@ let isStale = false; // something has changed since that load began
 let startedAt = 0;
 let offeredToken = null; // from a link, until the operator has decided
 let timer = 0;
+let expiry = 0;
+let hasExpired = false;
 let stream = null;
 let isLive = false;
 let reconnectMs = MIN_RECONNECT_MS;
 
 const get = (path, query) => send("GET", query ? path + "?" + new URLSearchParams(query) : path);
 // A rejected token is not sent again, because the node blocks an address after ten failed logins in a minute.
-const needsSignIn = () => problem?.status === 401 || problem?.status === 403;
+const needsSignIn = () => [401, 403, 429].includes(problem?.status);
+const isOutdated = () => Boolean(problem) || hasExpired || headerData?.overview.current === false;
 
 // Returns the title, the query of /v1/overview, a function that loads other data, and the view.
 function parseRoute() {
@@ -79,9 +83,10 @@ function content() {
   } else if (problem?.status === 404) {
     return notFound(problem.message);
   }
-  const warning = problem && html`<section id="problem" class="banner critical" role="alert">
+  const cause = problem?.message ?? (hasExpired ? "This node has not responded since " + loadedAt.slice(11, 19) + " UTC" : null);
+  const warning = cause && html`<section id="problem" class="banner critical" role="alert">
     <p class="title">${mark("critical")} ${data ? "This page is out of date" : "No data"}</p>
-    <p>${problem.message}. The page keeps trying; every other node serves it, too.</p>
+    <p>${cause}. The page keeps trying; every other node serves it, too.</p>
   </section>`;
   if (!data) {
     return html`${warning ?? nothing} ${problem && headerData ? headline(headerData.overview) : nothing}
@@ -94,10 +99,11 @@ function content() {
 }
 
 function draw() {
+  const isOld = setOutdated(isOutdated());
   const node = headerData?.status.nodes.find((each) => each.reachable);
   const worst = headerData?.status.headline;
   const tab = (href, title, badge = nothing) => html`<a href=${href} aria-current=${route.title === title && !route.query?.cluster ? "page" : nothing}>${title} ${badge}</a>`;
-  document.title = [worst?.severity !== "ok" && worst?.text, needsSignIn() ? "Sign in" : route.title, "Heliograph"].filter(Boolean).join(" · ");
+  document.title = [isOld && data ? "Out of date" : worst?.severity !== "ok" && worst?.text, needsSignIn() ? "Sign in" : route.title, "Heliograph"].filter(Boolean).join(" · ");
   render(
     html`<header>
         <a class="brand" href="#/"><img src="ui/icon.svg" alt="" width="24" height="24" /> Heliograph <span class="soft">${node?.group}</span></a>
@@ -106,7 +112,7 @@ function draw() {
       </header>
       <main tabindex="-1">${offeredToken ? tokenQuestion() : nothing}${needsSignIn() ? nothing : outcomes()}${content()}</main>
       <footer class="soft">
-        ${headerData ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
+        ${headerData ? html`<span id="live">${isOld ? "Out of date" : isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
         <a href="docs/README.md">Documentation</a> <a href="v1/openapi.yaml">API</a>
       </footer>`,
     document.getElementById("page")
@@ -147,6 +153,9 @@ async function refresh() {
   if (result) {
     [data, headerData, loadedAt] = [result, result, new Date().toISOString()];
     follow();
+    hasExpired = false;
+    clearTimeout(expiry);
+    expiry = setTimeout(() => ((hasExpired = true), draw()), MAX_AGE_MS);
   } else if (needsSignIn()) {
     [data, headerData] = [null, null];
   } else if (starting) {
@@ -165,13 +174,13 @@ function refreshSoon() {
 
 // Opens the event stream, unless it is open or waiting to reconnect. Without it, the page still polls.
 async function follow() {
-  if (stream) {
+  if (stream || document.hidden) {
     return;
   }
   const mine = (stream = new AbortController());
   await listen((isEvent) => {
     [isLive, reconnectMs] = [true, MIN_RECONNECT_MS];
-    if (isEvent && !document.hidden) {
+    if (isEvent) {
       refreshSoon();
     }
   }, mine.signal).catch(() => {});
@@ -181,6 +190,11 @@ async function follow() {
     setTimeout(() => stream === mine && (stream = null), reconnectMs * (0.5 + Math.random()));
     reconnectMs = Math.min(MAX_RECONNECT_MS, reconnectMs * 2);
   }
+}
+
+function unfollow() {
+  stream?.abort();
+  [stream, isLive] = [null, false];
 }
 
 function navigate() {
@@ -202,8 +216,10 @@ function onFilter(change) {
 function useToken(value) {
   token.set(value);
   forgetOutcomes();
-  stream?.abort();
-  [stream, isLive, headerData, problem, offeredToken] = [null, false, null, null, null];
+  clearTimeout(expiry);
+  hasExpired = false;
+  unfollow();
+  [headerData, problem, offeredToken] = [null, null, null];
   navigate();
 }
 
@@ -226,6 +242,8 @@ addEventListener("hashchange", () => {
   }
 });
 addEventListener("changed", refresh);
+// A browser opens six connections to a node, so the streams of hidden tabs would block the visible one.
+document.addEventListener("visibilitychange", () => (document.hidden ? unfollow() : refresh()));
 addEventListener("outcomes", draw);
 addEventListener("resize", drawArrows);
 setInterval(refresh, POLL_MS);

@@ -9,11 +9,25 @@ const clusterUrl = (alias) => "#/clusters/" + encodeURIComponent(alias);
 export const clusterLink = (alias) => html`<a href=${clusterUrl(alias)}>${alias}</a>`;
 export const problemsLink = html`<a href="#/?problems=true">All clusters with problems</a>`;
 
+// While the page is out of date, it calls nothing healthy.
+let isOutdated = false;
+export const setOutdated = (value) => (isOutdated = value);
+const claimed = (severity) => (isOutdated && severity === "ok" ? null : severity);
+
 export const plural = (count, noun) => count.toLocaleString("en") + " " + noun + (count === 1 ? "" : "s");
 
 // UTC, like the API's messages and the logs.
-export function time(value) {
-  return html`<time datetime=${value}>${new Date(value).toISOString().slice(0, 19).replace("T", " ")} UTC</time>`;
+const utc = (value) => new Date(value).toISOString().slice(0, 19).replace("T", " ") + " UTC";
+export const time = (value) => html`<time datetime=${value}>${utc(value)}</time>`;
+
+const RELATIVE = new Intl.RelativeTimeFormat("en");
+const UNITS = [["day", 86400], ["hour", 3600], ["minute", 60]];
+
+// Such as "3 minutes ago", by the browser's clock. The tooltip has the exact time.
+export function ago(value) {
+  const seconds = (Date.now() - Date.parse(value)) / 1000;
+  const [unit, length] = UNITS.find(([, each]) => seconds >= each) ?? [];
+  return html`<time datetime=${value} title=${utc(value)}>${unit ? RELATIVE.format(-Math.floor(seconds / length), unit) : "just now"}</time>`;
 }
 
 // The pause of a restored group ends in the year 9999.
@@ -30,13 +44,16 @@ export function duration(millis) {
   return seconds < 7200 ? Math.round(seconds / 60) + " min" : Math.round(seconds / 3600) + " h";
 }
 
-export function mark(severity) {
+export function mark(given) {
+  const severity = claimed(given);
   return html`<span class="mark ${severity ?? "neutral"}" role="img" aria-label=${severity ?? "note"}>${MARKS[severity] ?? "○"}</span>`;
 }
 
 export function verdict({ severity, state }) {
-  return html`<span class="verdict ${severity ?? "neutral"}">${mark(severity)} ${state}</span>`;
+  return html`<span class="verdict ${claimed(severity) ?? "neutral"}">${mark(severity)} ${claimed(severity) === severity ? state : "unknown"}</span>`;
 }
+
+export const ifCurrent = (claim) => (isOutdated ? nothing : claim);
 
 // What one data centre names, from the field "named" of a row of /v1/overview.
 export function namedMaster({ state, master, severity }) {
@@ -138,7 +155,7 @@ export function lossOutcome(loss, label = "") {
   if (!loss) {
     return nothing;
   }
-  const severity = loss.cause === "other-tool" ? null : { none: "ok", lost: "critical", unknown: "warning" }[loss.outcome];
+  const severity = loss.cause === "other-tool" ? null : claimed({ none: "ok", lost: "critical", unknown: "warning" }[loss.outcome]);
   const isAlarm = severity && severity !== "ok";
   return html`<div class="loss ${isAlarm ? "banner " + severity : ""}" data-loss=${loss.outcome}>
     <p class=${severity ? nothing : "soft"}>${severity ? mark(severity) : nothing} ${label} ${isAlarm ? html`<strong>${loss.text}</strong>` : loss.text}</p>
@@ -160,8 +177,12 @@ function deliverySteps({ delivered, unreachable }) {
     if (missing.length) {
       return { type: "undelivered", text: node + " has not written it to " + missing.join(", ") };
     }
+    const skipping = Object.keys(stores).filter((store) => stores[store] === "skipped");
+    if (skipping.length) {
+      return { type: "skipped", text: `${node} skipped this master: ${skipping.join(", ")} confirmed only a later change` };
+    }
     return times.includes("unknown")
-      ? { type: "delivered", text: node + " has the new master, since an unknown time" }
+      ? { type: "delivered", text: node + " has this master or a later one, since an unknown time" }
       : { type: "delivered", text: node + " has the new master", time: new Date(Math.max(...times.map(Date.parse))).toISOString() };
   });
   return [...steps, ...unreachable.map((node) => ({ type: "unknown", text: node + " does not respond" }))];
@@ -172,7 +193,7 @@ export function change(item, index) {
   const steps = item.timeline.length ? item.timeline : [{ time: item.time, type: "published", text: item.to }];
   return html`<li class="card change">
     <p><strong class="kind">${item.kind}</strong> ${clusterLink(item.cluster)}: <code>${item.from}</code> → <code>${item.to}</code></p>
-    <p class="soft">${time(item.time)}${item.by ? " · by " + item.by : ""}${item.reason && item.reason !== item.kind ? " · " + item.reason : ""}</p>
+    <p class="soft">${ago(item.time)} · ${time(item.time)}${item.by ? " · by " + item.by : ""}${item.reason && item.reason !== item.kind ? " · " + item.reason : ""}</p>
     ${lossOutcome(item.loss)} ${outcome(item)}
     <details ?open=${index === 0}><summary>Timeline</summary>${timeline([...steps, ...deliverySteps(item)])}</details>
   </li>`;

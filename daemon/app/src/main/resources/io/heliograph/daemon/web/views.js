@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing } from "./lit-html.js";
-import { button, change, clusterLink, command, deniedNote, duration, empty, healthProblem, mark, namedMaster, plural, problemsLink, table, time, verdict } from "./parts.js";
+import { ago, button, change, clusterLink, command, deniedNote, duration, empty, healthProblem, ifCurrent, mark, namedMaster, plural, problemsLink, table, time, verdict } from "./parts.js";
 
 const MAX_PAUSES = 3;
 const MAX_WAITING = 10;
@@ -28,8 +28,8 @@ export function signIn(problem, onToken) {
 export function headline(overview) {
   const { headline: { severity, text }, problems, problemCount, pauses } = overview.status;
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
-  return html`<section id="headline" class="problems ${severity}" role="status">
-    ${problemCount ? problems.map((each) => healthProblem(each, actions.nextStep(each, overview))) : html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`}
+  return html`<section id="headline" class="problems ${problemCount ? severity : ""}" role="status">
+    ${problemCount ? problems.map((each) => healthProblem(each, actions.nextStep(each, overview))) : ifCurrent(html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`)}
     ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse. ${problemsLink}</p>` : nothing}
     ${[...pauses.slice(0, MAX_PAUSES), ...more].map((pause) => html`<p class="soft">${pause}</p>`)}
   </section>`;
@@ -41,7 +41,7 @@ const OPTIONAL_COLUMNS = [
   { title: "Replicas", value: ({ replicas, replicating }) => ((replicating ?? replicas) === replicas ? replicas : `${replicating} of ${replicas} replicating`) },
   { title: "Lag", value: ({ lagSeconds }) => (lagSeconds === null ? null : duration(lagSeconds * 1000)) },
   { title: "Automatic failover", value: ({ failover }) => failover },
-  { title: "Last changed", value: ({ changedAt }) => changedAt && time(changedAt) },
+  { title: "Last changed", value: ({ changedAt }) => changedAt && ago(changedAt) },
 ];
 
 const isUnconfirmed = ({ evidence }) => evidence === "last-known" || evidence === "unknown";
@@ -72,11 +72,13 @@ function pager({ matching, clusters }, { all, offset }, onFilter) {
 function clusterTable(overview, filter, onFilter) {
   const { matching, clusters } = overview;
   if (!matching) {
-    return filter.search ? empty("No cluster matches", "The search looks at aliases, and at the addresses of masters and monitored replicas.") : empty("No cluster has a problem");
+    const title = filter.problems ? "No cluster with a problem matches" : "No cluster matches";
+    const hints = ["The search looks at aliases, and at the addresses of masters, old masters and monitored replicas.", ...(filter.problems ? ['Turn "Only problems" off to search all clusters.'] : [])];
+    return filter.search ? empty(title, ...hints) : empty("No cluster has a problem");
   }
   const columns = OPTIONAL_COLUMNS.filter(({ value }) => clusters.some((cluster) => value(cluster) !== null));
   // a data centre that does not respond is marked once, and not in each row
-  const dataCentres = (clusters[0]?.named ?? []).map(({ dataCentre }, i) => dataCentre + (clusters.every(({ named }) => isUnconfirmed(named[i])) ? ", last known" : " names"));
+  const dataCentres = (clusters[0]?.named ?? []).map(({ dataCentre }, i) => "Master in " + dataCentre + (clusters.every(({ named }) => isUnconfirmed(named[i])) ? ", last known" : ""));
   const titles = ["Cluster", "Master", ...dataCentres, ...columns.map(({ title }) => title)];
   return html`${pager(overview, filter, onFilter)} ${table("Clusters", titles, clusters.map((cluster) => clusterRow(cluster, columns)))}`;
 }
@@ -93,15 +95,27 @@ function waitingClusters({ waiting, waitingCount }) {
   </section>`;
 }
 
+function summary({ status: { nodes }, lastChange }) {
+  const leader = nodes.find((node) => node.role === "leader" && node.hasQuorum)?.id ?? nodes.find((node) => node.hasQuorum)?.leader?.id;
+  const responding = nodes.filter((node) => node.reachable).length;
+  return html`<dl id="summary">
+    <div class="card"><dt>Leader</dt><dd><a href="#/nodes">${leader ?? "none that this node reaches"}</a> <span class="soft">· ${responding} of ${plural(nodes.length, "node")} responding</span></dd></div>
+    <div class="card">
+      <dt>Last change of master</dt>
+      <dd>${lastChange ? html`${clusterLink(lastChange.cluster)} → <code>${lastChange.to}</code> <span class="soft">· ${lastChange.kind}, ${ago(lastChange.time)}</span>` : "none yet"}</dd>
+    </div>
+  </dl>`;
+}
+
 // filter: search, problems, all and offset, as in the URL. onFilter(change) replaces some of them.
 export function overviewView({ status, overview }, filter, onFilter) {
   const { total, matching, denied, pausedUntil } = overview;
   if (!total && !overview.waitingCount && !filter.search) {
-    return html`${status.headline.severity === "ok" ? nothing : headline(overview)}
+    return html`${status.headline.severity === "ok" ? nothing : headline(overview)} ${ifCurrent(summary(overview))}
       <h1>Clusters</h1>
       ${empty("No clusters yet", "Register the first one, with its master and replicas:", command("heliograph cluster add orders db1:3306 --server db2:3306 --server db3:3306"))}`;
   }
-  return html`${headline(overview)}
+  return html`${headline(overview)} ${ifCurrent(summary(overview))}
     <div class="bar">
       <h1>Clusters <span id="count" class="soft">${matching === total ? "" : matching.toLocaleString("en") + " of "}${total.toLocaleString("en")}</span></h1>
       <input id="search" type="search" aria-label="Search clusters" placeholder="Search aliases and servers" spellcheck="false" .value=${filter.search} @input=${({ target }) => onFilter({ search: target.value })} />
@@ -117,8 +131,8 @@ export function historyView({ history }, alias) {
       <h1>History${alias ? html` of ${clusterLink(alias)}` : nothing}</h1>
       ${alias ? html`<a href="#/history">All clusters</a>` : nothing}
     </div>
-    ${history.length ? html`<ol class="plain">${history.map(change)}</ol>` : empty("No master has changed yet", "Each switchover, failover and published master appears here with its timeline.")}
-    ${history.length === HISTORY_LIMIT ? html`<p class="soft">These are the newest ${HISTORY_LIMIT}. For older ones, run ${command("heliograph history" + (alias ? " " + alias : ""))}</p>` : nothing}`;
+    ${history.length ? html`<ol class="plain">${history.map(change)}</ol>` : empty("No change of master is on record", "Each switchover, failover and published master appears here with its timeline.")}
+    ${history.length === HISTORY_LIMIT ? html`<p class="soft">These are the newest ${HISTORY_LIMIT}. For older ones, run ${command("heliograph history" + (alias ? " " + alias : "") + " --limit 1000")}</p>` : nothing}`;
 }
 
 function storeItem(store, severity) {

@@ -191,7 +191,7 @@ class ClientCommandsTest {
                         "  It has 2 more consequences.",
                         "  Runbook:     " + server.url() + "/book.md",
                         "",
-                        "NODE  ROLE         TERM  APPLIED  SNAPSHOT  STATE  VERSION",
+                        "NODE  ROLE         TERM  APPLIED  SNAPSHOT  STATE",
                         "dc1   leader       3     9        5         9:ab",
                         "dc2   unreachable",
                         "",
@@ -239,15 +239,13 @@ class ClientCommandsTest {
         server.respond(
                 200,
                 "[{\"cluster\":\"a\",\"kind\":\"published\",\"from\":\"db1:1\",\"to\":\"db2:1\",\"by\":\"hook, token\",\"reason\":\"dead\",\"time\":\"T1\","
-                        + "\"loss\":{\"outcome\":\"unknown\",\"cause\":\"other-tool\",\"text\":\"Unknown.\"}},"
-                        + "{\"cluster\":\"b\",\"from\":\"db3:1\",\"to\":\"db4:1\",\"by\":\"\",\"reason\":\"\",\"time\":\"T0\"}]");
+                        + "\"loss\":{\"outcome\":\"unknown\",\"cause\":\"other-tool\",\"text\":\"Unknown.\"}}]");
         Run.at(server, "history", "a")
                 .expectDone(
                         "LOST WRITES  TIME  CLUSTER  KIND       OLD MASTER  NEW MASTER  BY           REASON",
                         "unknown      T1    a        published  db1:1       db2:1       hook, token  dead");
-        assertThat(Run.at(server, "history", "--limit", "1").out())
-                .contains("db2:1")
-                .doesNotContain("db4:1");
+        Run.at(server, "history", "--limit", "1");
+        assertThat(server.requests).containsExactly("GET /v1/history?limit=20&cluster=a", "GET /v1/history?limit=1");
     }
 
     @Test

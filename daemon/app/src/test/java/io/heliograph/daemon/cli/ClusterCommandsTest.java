@@ -124,21 +124,18 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void when_clusters_are_listed_then_the_columns_do_not_depend_on_their_state() {
+    void when_clusters_are_listed_then_empty_columns_are_left_out() {
         server.respond(200, json("[{'alias':'c','master':'db3:1','revision':3}]"));
-        run("cluster list")
-                .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE        CONDITION",
-                        "c      db3:1   3         off                           unmonitored");
+        run("cluster list").expectDone("ALIAS  MASTER", "c      db3:1");
         server.respond(200, json("""
                 [{'alias':'a','master':'db1:1','revision':1,'severity':'critical','condition':'dead-master','message':'no response',
                   'readiness':{'blockers':[{'name':'cooldown'}]},'withdrawn':true,'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
                  {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine','readiness':{'candidate':'db4:1'},%s}]""".formatted(MONITORING)));
         run("cluster list")
                 .expectDone(
-                        "ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS          STATE     CONDITION",
-                        "a      db1:1   1         cooldown           blocked: cooldown  critical  dead-master: no response; master is withdrawn, and its keys are empty",
-                        "b      db2:1   2         on                 ready: db4:1       ok");
+                        "ALIAS  MASTER  AUTO-FAILOVER  READINESS          STATE     CONDITION",
+                        "a      db1:1   cooldown       blocked: cooldown  critical  dead-master: no response; master is withdrawn, and its keys are empty",
+                        "b      db2:1   on             ready: db4:1       ok");
     }
 
     @Test

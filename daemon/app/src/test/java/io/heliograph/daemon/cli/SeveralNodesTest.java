@@ -56,7 +56,7 @@ class SeveralNodesTest {
                 503,
                 "{\"type\":\"urn:heliograph:problem:catching-up\",\"title\":\"Catching up\",\"detail\":\"not caught up\"}");
         second.respond(200, "[]");
-        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE  CONDITION");
+        run("cluster", "list").expectDone("ALIAS  MASTER");
         first.respond(500, "{\"Code\":\"ERROR\",\"Message\":\"not leader\",\"Details\":null}");
         second.respond(200, "\"snapshot created\"");
         run("-c", "api", "-path", "raft-snapshot").expectDone("\"snapshot created\"");
@@ -171,7 +171,7 @@ class SeveralNodesTest {
             });
             late.start();
             Run.atUrl("http://127.0.0.1:1,http://127.0.0.1:" + slow.getLocalPort(), "cluster", "list")
-                    .expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE  CONDITION");
+                    .expectDone("ALIAS  MASTER");
         }
     }
 
@@ -179,7 +179,7 @@ class SeveralNodesTest {
     void when_a_read_gets_no_response_then_the_next_node_is_tried() {
         first.respond(0, "");
         second.respond(200, "[]");
-        run("cluster", "list").expectDone("ALIAS  MASTER  REVISION  AUTO-FAILOVER  DC  READINESS  STATE  CONDITION");
+        run("cluster", "list").expectDone("ALIAS  MASTER");
         second.respond(200, "\"10.0.0.1:10008\"");
         run("-c", "api", "--path", "raft-leader").expectDone("\"10.0.0.1:10008\"");
         assertThat(first.requests).hasSize(2);

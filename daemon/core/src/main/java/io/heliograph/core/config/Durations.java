@@ -3,7 +3,7 @@ package io.heliograph.core.config;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Parses and formats durations such as {@code 750ms}, {@code 10s}, {@code 5m}, {@code 1h} or {@code 90d}. */
+/** Parses and formats durations such as {@code 750ms}, {@code 10s}, {@code 5m}, {@code 1h30m} or {@code 90d}. */
 public final class Durations {
 
     /** End of an error message about a text that is not a duration. */
@@ -13,13 +13,14 @@ public final class Durations {
 
     /** Empty when the text is not a duration. */
     public static Optional<Duration> parse(String text) {
-        if (!text.matches("[0-9]{1,9}(ms|s|m|h|d)")) {
-            return Optional.empty();
+        if (text.matches("[0-9]{1,9}ms")) {
+            return Optional.of(Duration.ofMillis(Long.parseLong(text.replace("ms", ""))));
         }
-        return Optional.of(
-                text.endsWith("ms")
-                        ? Duration.ofMillis(Long.parseLong(text.replace("ms", "")))
-                        : Duration.parse(text.endsWith("d") ? "P" + text : "PT" + text));
+        return Optional.of(text)
+                .filter(parts ->
+                        !parts.isEmpty() && parts.matches("([0-9]{1,9}d)?([0-9]{1,9}h)?([0-9]{1,9}m)?([0-9]{1,9}s)?"))
+                .map(parts ->
+                        Duration.parse(parts.endsWith("d") ? "P" + parts : parts.replaceFirst("^([0-9]+d)?", "P$1T")));
     }
 
     /** Formats a duration in seconds, or in milliseconds when it is not a whole number of seconds. */

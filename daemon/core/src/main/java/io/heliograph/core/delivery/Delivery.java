@@ -392,6 +392,12 @@ public final class Delivery implements AutoCloseable {
         return all;
     }
 
+    /** The changes among the {@link #times} that this store has skipped. Call that method first. */
+    public List<SkippedMaster> skipped(String store) {
+        DeliveryTimes own = times.get(store);
+        return own == null ? List.of() : own.skipped();
+    }
+
     /** Adapters by store name, for reading. */
     public Map<String, StoreAdapter> adapters() {
         Map<String, StoreAdapter> adapters = new LinkedHashMap<>();

@@ -7,6 +7,7 @@ import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreException;
@@ -504,7 +505,7 @@ final class DeliveryWorker {
             if (!health.isRetired()) {
                 LOG.error("Unexpected error in the adapter of store {}; retrying", store.name(), e);
             }
-            StoreResult result = new Indeterminate("unexpected: " + e);
+            StoreResult result = new Indeterminate("unexpected: " + ErrorMessages.oneLine(e));
             return sets.stream().map(set -> result).toList();
         }
     }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
@@ -46,5 +47,13 @@ class DurationsTest {
         assertThat(Durations.parse(
                         text.insert(position % (text.length() + 1), typo).toString()))
                 .isEmpty();
+    }
+
+    @Example
+    void when_units_are_combined_from_the_largest_down_then_they_add_up() {
+        assertThat(Durations.parse("1h30m")).contains(Duration.ofMinutes(90));
+        assertThat(Durations.parse("1d2s")).contains(Duration.ofSeconds(86_402));
+        assertThat(Durations.parse("30m1h")).isEmpty();
+        assertThat(Durations.parse("")).isEmpty();
     }
 }

@@ -7,6 +7,7 @@ import io.heliograph.core.fakes.FakeClock;
 import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,7 +56,7 @@ class DeliveryTimesTest {
     }
 
     @Test
-    void when_a_newer_master_change_was_delivered_instead_then_both_have_its_time() {
+    void when_a_newer_master_change_was_delivered_instead_then_the_older_one_is_skipped() {
         for (int i = 1; i <= 3; i++) {
             state.setMaster("a", "db" + i + ":1");
         }
@@ -64,6 +65,21 @@ class DeliveryTimesTest {
         update();
         assertThat(times.times().keySet()).containsExactly(revision(2), revision(3));
         assertThat(arrived).hasSize(2);
+        assertThat(times.skipped())
+                .containsExactly(new SkippedMaster(revision(2).value(), HostPort.parse("db2:1")));
+    }
+
+    @Test
+    void when_a_master_was_delivered_although_the_next_one_was_committed_then_it_is_not_skipped() {
+        for (int i = 1; i <= 3; i++) {
+            state.setMaster("a", "db" + i + ":1");
+        }
+        for (int i = 2; i <= 3; i++) {
+            held.put("mysql/master/a", revision(i));
+            update();
+        }
+        assertThat(times.times()).hasSize(2);
+        assertThat(times.skipped()).isEmpty();
     }
 
     @Test

@@ -67,6 +67,10 @@ public record DryRunText(long now) {
                 .equals(after.roles().all(ServerState::hasUnreviewedLoss))) {
             effects.add(new Effect(Severity.WARNING, "The problem lost-writes would end. Review those writes first"));
         }
+        before.roles().all(ServerState::hasUnacknowledgedRebuild).stream()
+                .filter(server -> !after.roles().of(server).hasUnacknowledgedRebuild())
+                .forEach(server ->
+                        effects.add(new Effect(null, "The failed rebuild of " + server + " would be acknowledged")));
         if (command instanceof Command.AbortRebuild abort) {
             effects.add(describeAbortOfRebuild(before.roles(), after.roles(), abort.server()));
         } else if (command instanceof Command.AbortReparent) {

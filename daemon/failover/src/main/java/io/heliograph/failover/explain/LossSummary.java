@@ -2,6 +2,8 @@ package io.heliograph.failover.explain;
 
 import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
+import io.heliograph.fsm.RegisteredCluster;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -34,11 +36,13 @@ public record LossSummary(Outcome outcome, @Nullable Long atLeast, LossOutcome.@
                 OutcomeText.of(change));
     }
 
-    /**
-     * @param history one cluster's changes of master, oldest first
-     * @return null if it is empty
-     */
-    public static @Nullable LossSummary ofLast(List<MasterChange> history) {
-        return history.isEmpty() ? null : of(history.get(history.size() - 1));
+    /** Returns null if no change of master is on record that has led to the cluster's master. */
+    public static @Nullable LossSummary ofLast(RegisteredCluster cluster, MasterHistory history) {
+        List<MasterChange> changes = history.of(cluster.alias());
+        // a removed cluster may have had the same alias
+        return changes.isEmpty()
+                        || !changes.getLast().to().equals(cluster.master().address())
+                ? null
+                : of(changes.getLast());
     }
 }

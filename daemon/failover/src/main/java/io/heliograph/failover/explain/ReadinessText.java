@@ -28,6 +28,8 @@ public final class ReadinessText {
     public static final String OLDEST_VERSION = "the other servers can replicate from its version";
     public static final String OFFERS_TLS = "it offers the TLS that the replicas require";
     public static final String SAME_DATA_CENTRE = "in the data centre of the master";
+    public static final String NOT_IN_MAINTENANCE = "the data centre of the next candidate is in maintenance";
+    public static final String OTHERS_LAG = "the next candidate lags";
     public static final String MOST_UP_TO_DATE = "no other candidate is more up to date";
 
     public static final String FAILOVER_LIMIT =

@@ -135,7 +135,7 @@ public final class RebuildText {
     }
 
     public static String discards(String errant) {
-        return "errant transactions are discarded without a copy"
+        return "errant transactions will be discarded without a copy"
                 + (errant.isEmpty() ? ", if there are any" : ": " + errant);
     }
 
@@ -164,6 +164,10 @@ public final class RebuildText {
 
     public static String copyFailed(Rebuild.Plan plan, String cause) {
         return tool(plan) + " has failed: " + cause;
+    }
+
+    public static String nothingErased(String failure) {
+        return failure + "; this attempt has erased nothing";
     }
 
     private static String tool(Rebuild.Plan plan) {
@@ -204,6 +208,10 @@ public final class RebuildText {
 
     public static String failed(HostPort server, boolean isIncomplete) {
         return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt");
+    }
+
+    public static String acknowledgeFailure(String alias) {
+        return "heliograph acknowledge " + alias + " ends this problem without a rebuild";
     }
 
     public static String incompleteActsAsMaster(HostPort server) {

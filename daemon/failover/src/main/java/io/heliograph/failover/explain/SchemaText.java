@@ -47,7 +47,7 @@ public final class SchemaText {
     }
 
     public static String discards(List<String> schemas) {
-        return "schemas are erased without a copy: " + names(schemas, schemas.size());
+        return "schemas will be erased without a copy: " + names(schemas, schemas.size());
     }
 
     public static String hiddenSchemas(MissingPrivileges missing) {

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 public final class TimelineText {
 
     public static final String TIMED_OUT = "timed out";
-    public static final String NAMED_BY_OPERATOR = "named by the operator";
+    public static final String NAMED_BY_OPERATOR = "named or confirmed by the operator";
+    public static final String BEST_IN_DATA_CENTRE =
+            "the best candidate in the data centre that the operator has named";
     public static final String RECEIVED_MOST = "it has received the most transactions";
     public static final String LOSS_UNKNOWN = "the number of lost acknowledged writes is unknown";
     public static final String LOST_UNKNOWN_PERIOD = "an unknown period of writes before the failure may be lost";

@@ -166,7 +166,10 @@ public record ClusterView(
                 probes.stream().allMatch(each -> each.state() == State.REFUSING) ? State.REFUSING : State.UNREACHABLE;
         State state = response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? down : State.NOT_PROBED;
         ProbeResult one = response.orElse(probes.get(0));
-        return ProbeResult.without(state, one.note()).withAge(one.ageMillis());
+        // only a server whose disk has stalled has blocked writes without being reachable
+        return ProbeResult.without(state, one.note())
+                .withStatus(ServerStatus.UNKNOWN.with(one.server().blockedWrites()))
+                .withAge(one.ageMillis());
     }
 
     /** Returns a copy in which each server has the result of {@code change}. */

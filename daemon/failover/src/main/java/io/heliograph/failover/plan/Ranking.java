@@ -13,6 +13,7 @@ import io.heliograph.failover.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -30,7 +31,7 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         return Comparator.comparing(this::isTooNew)
                 .thenComparing(cluster::isAvoided)
                 .thenComparing(this::lacksTls)
-                .thenComparing(server -> status(server).lagSeconds() > OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS)
+                .thenComparing(this::isLagging)
                 .thenComparing(this::preference)
                 .thenComparing(this::missingTransactions)
                 .thenComparing(server ->
@@ -61,19 +62,24 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         if (others.isEmpty()) {
             return ReadinessText.ONLY_CANDIDATE;
         }
-        if (others.stream().allMatch(this::isTooNew) && !isTooNew(best)) {
+        // the first difference from the runner-up, in the order of compare
+        HostPort second = Collections.min(others, this);
+        if (isTooNew(second) && !isTooNew(best)) {
             return ReadinessText.OLDEST_VERSION;
-        }
-        if (others.stream().allMatch(this::lacksTls) && !lacksTls(best)) {
+        } else if (cluster.isAvoided(second) && !cluster.isAvoided(best)) {
+            return ReadinessText.NOT_IN_MAINTENANCE;
+        } else if (lacksTls(second) && !lacksTls(best)) {
             return ReadinessText.OFFERS_TLS;
-        }
-        if (placement().preferred().contains(best)) {
-            return "preferred";
-        }
-        if (placement().isSameDataCentre(cluster.master().address(), best)) {
-            return ReadinessText.SAME_DATA_CENTRE;
+        } else if (isLagging(second) && !isLagging(best)) {
+            return ReadinessText.OTHERS_LAG;
+        } else if (preference(best) < preference(second)) {
+            return placement().preferred().contains(best) ? "preferred" : ReadinessText.SAME_DATA_CENTRE;
         }
         return ReadinessText.MOST_UP_TO_DATE;
+    }
+
+    private boolean isLagging(HostPort server) {
+        return status(server).lagSeconds() > OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS;
     }
 
     /**

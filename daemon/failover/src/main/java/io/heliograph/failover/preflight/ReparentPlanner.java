@@ -1,5 +1,6 @@
 package io.heliograph.failover.preflight;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
@@ -132,6 +133,17 @@ public final class ReparentPlanner {
             return writes.beginReparent(alias, revision, Objects.requireNonNull(reparent), by);
         }
 
+        private Plan with(Reparent.Fact fact) {
+            return new Plan(
+                    reparent == null ? null : reparent.with(fact),
+                    candidate,
+                    revision,
+                    blockers,
+                    lostTransactions,
+                    outcome,
+                    warnings);
+        }
+
         /** The blockers' messages, with their commands. */
         public List<String> problems() {
             return blockers.stream().map(Blocker::text).toList();
@@ -200,7 +212,10 @@ public final class ReparentPlanner {
                     : request.withCandidate(preflight(cluster, request, servers)
                             .bestAmong(among)
                             .orElse(among.get(0)));
-            return check(cluster, named, allowedUsers, servers);
+            Plan plan = check(cluster, named, allowedUsers, servers);
+            return named.equals(request) || state.get().level() < Command.MaintainDataCentre.LEVEL
+                    ? plan
+                    : plan.with(Reparent.Fact.CHOSEN_IN_DATA_CENTRE);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
         }

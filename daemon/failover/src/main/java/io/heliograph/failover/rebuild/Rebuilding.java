@@ -399,7 +399,7 @@ public final class Rebuilding {
                             && view.get(master).writable()
                             && !(rebuild().plan().isAutomatic() && hold().isPresent())
                     ? start(GtidSet.NONE)
-                    : startOver(withNothingErased(state), RebuildText.CLUSTER_CHANGED);
+                    : startOverUnerased(RebuildText.CLUSTER_CHANGED);
         } else if (rebuild().plan().method() == Rebuild.Method.CLONE) {
             return followClone(job != null && result == null);
         } else if (job == null) {
@@ -413,14 +413,16 @@ public final class Rebuilding {
         Step failed = step(Step.Type.FAILED, RebuildText.copyFailed(rebuild().plan(), result.message()));
         return switch (result.kind()) {
             case COMPLETED -> completeCopy();
-            case OUTDATED -> startOver(withNothingErased(state), result.message());
+            case OUTDATED -> startOverUnerased(result.message());
             case REFUSED ->
-                commit(withNothingErased(
-                        state.withRebuild(server, rebuild().withoutErasure()).withEndedRebuild(server, failed)));
+                commit(withNothingErased(withFailure(
+                        state.withRebuild(
+                                server, rebuild().withoutAnnouncedLoss().withoutErasure()),
+                        RebuildText.nothingErased(failed.text()))));
             // demoting a donor disconnects its clients, and a backup is one
             case FAILED, UNKNOWN ->
                 master.equals(erasure().master())
-                        ? commit(state.withEndedRebuild(server, failed))
+                        ? fail(failed.text())
                         : startOver(state.withCloneToStop(server), failed.text());
         };
     }
@@ -484,8 +486,17 @@ public final class Rebuilding {
                 erasure().term() == leader.term() ? RebuildText.CLUSTER_CHANGED : RebuildText.LEADER_CHANGED);
     }
 
+    private List<Action> startOverUnerased(String cause) {
+        return startOver(withNothingErased(state).withRebuild(server, rebuild().withoutAnnouncedLoss()), cause);
+    }
+
     private List<Action> startOver(RoleState next, String cause) {
-        return advanceTo(next, rebuild().withoutErasure().with(step(Step.Type.BLOCKED, RebuildText.startsOver(cause))));
+        return advanceTo(
+                next,
+                next.runningRebuild(server)
+                        .orElseThrow()
+                        .withoutErasure()
+                        .with(step(Step.Type.BLOCKED, RebuildText.startsOver(cause))));
     }
 
     private List<Action> report(Rebuild.Progress progress) {
@@ -651,7 +662,15 @@ public final class Rebuilding {
     }
 
     private List<Action> fail(String cause) {
-        return commit(state.withEndedRebuild(server, step(Step.Type.FAILED, cause)));
+        return commit(withFailure(state, cause));
+    }
+
+    private RoleState withFailure(RoleState running, String cause) {
+        RoleState failed = running.withEndedRebuild(server, step(Step.Type.FAILED, cause));
+        return failed.withRebuild(
+                server,
+                Objects.requireNonNull(failed.of(server).rebuild())
+                        .withUnacknowledged(leader.state().level() >= Rebuild.ACKNOWLEDGEMENT_LEVEL));
     }
 
     private List<Action> advanceTo(RoleState next, Rebuild rebuild) {

@@ -506,7 +506,9 @@ final class Failover {
 
     private String whyChosen(HostPort candidate) {
         if (candidate.equals(reparent.to())) {
-            return TimelineText.NAMED_BY_OPERATOR;
+            return reparent.has(Reparent.Fact.CHOSEN_IN_DATA_CENTRE)
+                    ? TimelineText.BEST_IN_DATA_CENTRE
+                    : TimelineText.NAMED_BY_OPERATOR;
         }
         List<HostPort> candidates = plan.possibleCandidates();
         List<HostPort> equals = candidates.stream()

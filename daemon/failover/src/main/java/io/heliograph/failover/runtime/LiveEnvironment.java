@@ -27,6 +27,7 @@ import io.heliograph.failover.model.Sample;
 import io.heliograph.failover.model.SaveResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftStatus;
@@ -219,17 +220,20 @@ final class LiveEnvironment implements AutoCloseable {
             case Call.Barrier _ -> complete(id, this::barrier, failure -> false);
             case Call.Commit commit ->
                 complete(id, () -> commit(commit.command()), failure -> {
-                    LOG.warn("Cannot commit {}; retrying: {}", commit.command().type(), failure.toString());
+                    LOG.warn("Cannot commit {}; retrying: {}", commit.command().type(), ErrorMessages.oneLine(failure));
                     return false;
                 });
             case Call.RunHook run -> complete(id, () -> hooks.run(run), Throwable::toString);
             case Call.SaveErrant save ->
-                complete(id, () -> rebuilds.save(save.job()), failure -> SaveResult.failed(failure.toString()));
+                complete(
+                        id,
+                        () -> rebuilds.save(save.job()),
+                        failure -> SaveResult.failed(ErrorMessages.oneLine(failure)));
             case Call.Copy copy ->
                 complete(
                         id,
                         () -> rebuilds.copy(copy.job()),
-                        failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
+                        failure -> new CopyResult(CopyResult.Kind.FAILED, ErrorMessages.oneLine(failure)));
             case Call.ReadHookProgress read ->
                 complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
             case Call.ReadLocked read -> {
@@ -274,7 +278,7 @@ final class LiveEnvironment implements AutoCloseable {
         complete(
                 id,
                 () -> adminThreads.submit(server, request),
-                failure -> Outcome.failed(Outcome.State.NOT_SENT, failure.toString()));
+                failure -> Outcome.failed(Outcome.State.NOT_SENT, ErrorMessages.oneLine(failure)));
     }
 
     private CompletableFuture<Outcome<ServerStatus>> probe(Call.Probe call) {

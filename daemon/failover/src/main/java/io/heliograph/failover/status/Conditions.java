@@ -240,7 +240,6 @@ public record Conditions(
 
     // ---- rebuilds
 
-    /** The operator who has started a rebuild learns of a failure that has erased nothing from the command. */
     private Optional<ActiveCondition> ofRebuild(HostPort server) {
         RoleState roles = cluster.roles();
         Rebuild rebuild = roles.of(server).rebuild();
@@ -269,11 +268,16 @@ public record Conditions(
         }
         boolean isIncomplete = roles.of(server).isIncomplete();
         Remedy remedy = remedyOfFailedRebuild(rebuild, server);
-        return Optional.of(new ActiveCondition(
-                                Condition.REBUILD_STALLED, server, RebuildText.failed(server, isIncomplete), remedy)
-                        .withFact(rebuild.lastStep().text()))
-                .filter(failed -> isIncomplete
-                        || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced()));
+        ActiveCondition failed = new ActiveCondition(
+                        Condition.REBUILD_STALLED, server, RebuildText.failed(server, isIncomplete), remedy)
+                .withFact(rebuild.lastStep().text());
+        if (isIncomplete || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced())) {
+            return Optional.of(failed);
+        }
+        return rebuild.isUnacknowledged() && !server.equals(master())
+                ? Optional.of(failed.withFact(RebuildText.acknowledgeFailure(cluster.alias()))
+                        .withImpact(Impact.NONE_YET))
+                : Optional.empty();
     }
 
     private Remedy remedyOfFailedRebuild(Rebuild rebuild, HostPort server) {

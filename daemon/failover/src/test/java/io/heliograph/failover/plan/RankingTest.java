@@ -109,7 +109,8 @@ class RankingTest {
     @Test
     void when_the_preferred_server_lags_then_the_other_one_ranks_first() {
         view.put(FAR, replica("8.0.33", 100, 2));
-        assertThat(best(Map.of(), FAR)).startsWith("db3:3306");
+        assertThat(best(Map.of(), FAR)).isEqualTo("db3:3306: the next candidate lags");
+        assertThat(best(DECLARED, FAR)).isEqualTo("db3:3306: the next candidate lags");
     }
 
     @Test

@@ -41,7 +41,8 @@ class LiveRebuildsTest {
                     new Rebuild.Erasure(1, DONOR, "100", "0-1:1-9", "", false),
                     Rebuild.Progress.NONE,
                     null,
-                    List.of()),
+                    List.of(),
+                    false),
             1,
             Flavor.of("10.11.0-MariaDB"),
             GtidSet.parse("0-1:8-9"));

@@ -128,7 +128,8 @@ class PageActionsIT extends ReparentFixture {
             application.stop();
             assertThat(application.missingOn(2)).isEmpty();
         }
-        assertThat(page.text(":focus")).isEqualTo("Close");
+        page.browser().pressEnter();
+        assertThat(page.text("dialog[open]")).contains("is the master");
         page.inspect("dialog-done");
         page.press("//dialog", "Close");
         assertThat(query(3, "select @@global.read_only")).isEqualTo("0");
@@ -334,5 +335,63 @@ class PageActionsIT extends ReparentFixture {
         page.confirm("Start switchover", "too late", "the master of orders is now " + address(2));
 
         assertThat(master()).isEqualTo(2);
+    }
+
+    @Test
+    void when_a_cluster_is_paused_within_a_longer_pause_of_all_then_it_shows_its_own_end_and_can_be_resumed() {
+        enableAutoFailover();
+        node.put("/v1/pause", Map.of("for", "2h")).orThrow();
+        try {
+            page.press("Pause…");
+            page.type("for", "1h30m");
+            page.awaitText("#plan", "would last until");
+            page.confirm("Pause", "test", "Paused until");
+
+            String own = topology().at("/monitoring/ownPausedUntil").asText();
+            assertThat(own).isLessThan(topology().at("/monitoring/pausedUntil").asText());
+            String end = own.substring(11, 19);
+            assertThat(page.text("dialog")).contains(end);
+            page.press("//dialog", "Close");
+            page.awaitText("#readiness", "This cluster is paused until", end, "Resume…");
+        } finally {
+            node.delete("/v1/pause").orThrow();
+        }
+    }
+
+    @Test
+    void when_a_blocker_ends_and_the_operator_leaves_the_choice_then_the_history_gives_the_real_reason() {
+        configure(Map.of("prefer", List.of(address(3))));
+        page.press("Failover…");
+        page.awaitText("#plan", "blocker");
+        page.awaitText("dialog", "Repeat the dry run");
+
+        databases.server(1).stop();
+
+        page.awaitText("#plan", "The dry run passed");
+        page.complete("Start failover", "test", address(3) + " is the master");
+        page.awaitText(".change", "candidate-chosen", address(3) + ": preferred");
+    }
+
+    @Test
+    void when_a_switchover_is_rolled_back_then_its_card_says_so_and_can_be_dismissed() throws Exception {
+        try (Connection slow = connect(1);
+                Statement statement = slow.createStatement()) {
+            // the master cannot become read-only while this lock is held
+            statement.execute("lock tables notes write");
+            assertThat(switchover(Map.of("candidate", address(2), "ignore", List.of("privileged-client")))
+                            .status())
+                    .isEqualTo(409);
+        }
+
+        page.awaitText("#operation", "The switchover was rolled back", "rolled-back");
+        assertThat(page.text("#operation")).doesNotContain("promoted", "completed", "writes-resumed");
+        assertThat(page.count("#loss"))
+                .as("the loss of a removed cluster with this alias")
+                .isZero();
+        page.inspect("cluster-rolled-back");
+        page.press("//*[@id = 'operation']", "Dismiss");
+        page.open(node, "#/clusters/orders");
+        page.awaitText(server(1), "Master");
+        assertThat(page.count("#operation")).isZero();
     }
 }

@@ -112,8 +112,10 @@ class PageIT {
                                 .at("/headline/text")
                                 .asText()));
 
+        page.awaitText("#summary", "Leader " + group.awaitLeader().id());
+
         page.press("orders");
-        page.awaitText("main", "dc1 names 127.0.0.4", "mysql/master/orders/port");
+        page.awaitText("main", "dc1 127.0.0.4", "mysql/master/orders/port");
         assertThat(page.text("main")).doesNotContainIgnoringCase("monitored", "Automatic failover");
         assertThat(browser.run("return location.hash").asText()).isEqualTo("#/clusters/orders");
 
@@ -150,24 +152,31 @@ class PageIT {
             page.awaitText("#headline .affected a", "carts");
             page.awaitText("tbody tr:first-child", "carts", "old-master");
             page.awaitText("[data-cluster=carts] [data-centre=dc1] .critical", "127.0.0.41:3306");
-            page.awaitText("thead", "dc1, last known", "dc2 names", "Last changed");
+            page.awaitText("thead", "Master in dc1, last known", "Master in dc2", "Last changed");
             page.inspect("overview-store-down");
             browser.click("//input[@name = 'problems']");
             page.awaitText("#count", "1 of 5");
+            browser.type("//input[@id = 'search']", "billing");
+            page.awaitText(".empty", "No cluster with a problem matches", "Only problems");
+            browser.type("//input[@id = 'search']", "127.0.0.41");
+            page.awaitText("tbody", "carts");
             page.press("Nodes");
             page.awaitText("[data-node=dc1] [data-store=consul]", "down", "1 pending", "refused");
             page.inspect("nodes");
             page.press("History");
             page.awaitText(".change", "carts", "dc2 has the new master", "dc1 has not written it to consul");
             page.press("carts");
-            page.awaitText("#named .critical", "dc1 names an old master", "127.0.0.41:3306", "last known");
+            page.awaitText("#named .critical", "dc1 has an old master", "127.0.0.41:3306", "last known");
             page.awaitText("#condition .critical", "old-master");
             page.inspect("cluster-old-master");
         } finally {
             consul.startWithoutWaiting();
         }
-        page.awaitText("#named", "dc1 names 127.0.0.42:3306");
+        page.awaitText("#named", "dc1 127.0.0.42:3306");
         await().atMost(DataCentres.SOON).until(() -> page.count("main .critical") == 0);
+        page.press("Overview");
+        page.awaitText("#headline", "All is well");
+        page.inspect("overview");
     }
 
     @Test
@@ -179,7 +188,7 @@ class PageIT {
         assertThat(page.count("img")).as("only the logo").isEqualTo(1);
 
         open("#/history?cluster=%3Cimg%20src=x%3E");
-        page.awaitText("main", "<img src=x>", "No master has changed yet");
+        page.awaitText("main", "<img src=x>", "No change of master is on record");
         assertThat(page.count("img")).isEqualTo(1);
     }
 
@@ -223,7 +232,9 @@ class PageIT {
 
         page.confirm("Publish", "too late", "127.0.0.47:3306");
 
-        assertThat(page.count("#dialog-error")).isEqualTo(1);
+        browser.pressEnter();
+        assertThat(page.count("dialog[open] #dialog-error")).isEqualTo(1);
+        assertThat(page.value("master")).isEqualTo("127.0.0.48:3306");
         assertThat(masterOf("search")).isEqualTo("127.0.0.47:3306");
     }
 
@@ -272,7 +283,7 @@ class PageIT {
                             .orThrow());
             page.awaitText("#pager", "1 to 100 of 1,000");
             assertThat(page.count("tbody tr")).isEqualTo(100);
-            assertThat(page.text("thead")).isEqualTo("Cluster Master dc1 names");
+            assertThat(page.text("thead")).isEqualTo("Cluster Master Master in dc1");
             page.inspect("overview-1000");
             page.press("Show all");
             page.awaitText("tbody tr:nth-child(1000)", "many-999");
@@ -358,13 +369,14 @@ class PageIT {
         try {
             browser.open("http://127.0.0.1:" + proxy.getAddress().getPort() + "/ops/masters/");
             page.press("users");
-            page.awaitText("#live", "Polling every 5 s");
+            page.awaitText("#live", "Polling every 2 s");
             publish("users", "127.0.0.45:3306", "");
             page.awaitText("[aria-label=Keys]", "127.0.0.45:3306");
 
             for (int status = 502; status <= 504; status++) {
                 page.press("Submit…");
-                page.complete("Submit", "test", "responded with " + status, "may or may not have been made");
+                page.fail("Submit", "test", "responded with " + status, "may or may not have been made");
+                page.press("//dialog", "Cancel");
             }
             assertThat(writes).hasValue(3);
         } finally {
@@ -430,13 +442,18 @@ class PageIT {
         signIn("mistyped");
         page.awaitText("[role=alert]", "token", "revoked");
         browser.requests();
-        // the page normally polls every five seconds; a wrong token sent that often would block the address
+        // the page normally polls every two seconds; a wrong token sent that often would block the address
         List<String> sent = new ArrayList<>();
         await().during(Duration.ofSeconds(6)).atMost(Patience.seconds(10)).until(() -> {
             sent.addAll(browser.requests());
             return sent.isEmpty();
         });
         page.inspect("sign-in");
+        for (int i = 0; i < 11; i++) {
+            signIn("reader.mistyped");
+            page.awaitText(".sign-in [role=alert]", "token");
+        }
+        page.awaitText(".sign-in [role=alert]", "too many wrong tokens");
 
         signIn(reader);
         page.awaitText("main", "127.0.0.46", "Actions are disabled: reader has the role read");
@@ -449,7 +466,7 @@ class PageIT {
     private static void takesTokenFromLink(HeliographNode node, String limited) {
         // in a tab that shows the page already, only the fragment changes
         browser.open(node.httpUri() + "/#token=mistyped");
-        page.awaitText("[role=alert]", "token", "revoked");
+        page.awaitText(".sign-in [role=alert]", "token");
 
         page.open(node, "#/clusters/secret?token=" + limited);
         page.press("Replace my token");

@@ -4,6 +4,7 @@ import io.heliograph.core.text.SafeText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 
 /** A text table with aligned columns. Unsafe characters in cells are replaced. */
 public final class Table {
@@ -61,6 +62,18 @@ public final class Table {
             row.add(SafeText.line(cell));
         }
         rows.add(row);
+    }
+
+    /** Returns a copy without the columns that are empty in every row. The first two always stay. */
+    public Table withoutEmptyColumns() {
+        List<Integer> kept = IntStream.range(0, columns.size())
+                .filter(column -> column < 2
+                        || rows.stream().anyMatch(row -> !row.get(column).isEmpty()))
+                .boxed()
+                .toList();
+        Table table = new Table(kept.stream().map(columns::get).toList(), stateColumns.toArray(String[]::new));
+        rows.forEach(row -> table.rows.add(kept.stream().map(row::get).toList()));
+        return table;
     }
 
     /**

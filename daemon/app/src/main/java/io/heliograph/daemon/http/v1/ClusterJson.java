@@ -101,6 +101,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
             List<HostPort> rejoining,
             @Nullable Instant cooldownUntil,
             @Nullable Instant pausedUntil,
+            @Nullable Instant ownPausedUntil,
             List<Maintenance> maintenance) {}
 
     record Maintenance(HostPort server, Instant until, String reason) {}
@@ -126,7 +127,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 node.state().clusters().formerAliases().headsOf(cluster.alias()),
                 cluster.name(),
                 cluster.master().address(),
-                LossSummary.ofLast(node.state().history().of(cluster.alias())),
+                LossSummary.ofLast(cluster, node.state().history()),
                 cluster.revision().value(),
                 cluster.generation() == 0 ? null : cluster.generation(),
                 cluster.isWithdrawn(),
@@ -194,6 +195,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 cluster.roles().all(ServerState::mustRejoin),
                 deadline(cluster.restrictions().cooldownUntil()),
                 deadline(node.state().pausedUntil(cluster)),
+                deadline(cluster.restrictions().pausedUntil(null)),
                 maintenance);
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.core.delivery.StoreTimes;
 import io.heliograph.core.group.Empty;
 import io.heliograph.core.group.GroupQuery;
 import io.heliograph.core.group.QueriesProto;
@@ -12,12 +13,12 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -52,14 +53,14 @@ public final class HistoryApi {
 
     record Loss(String gtids, long count, boolean exact, String finding, String saved) {}
 
-    private static final QueryFormat<Empty, Map<String, Map<Long, String>>> DELIVERY_TIMES_QUERY = new QueryFormat<>(
+    private static final QueryFormat<Empty, Map<String, StoreTimes>> DELIVERY_TIMES_QUERY = new QueryFormat<>(
             "delivery-times",
             QueriesProto.Empty.getDefaultInstance(),
             QueriesProto.DeliveryTimesResponse.getDefaultInstance()) {};
 
     private final LocalNode node;
     /** Collects each member's delivery times, by store and revision. */
-    private final GroupQuery<Empty, Map<String, Map<Long, String>>> query;
+    private final GroupQuery<Empty, Map<String, StoreTimes>> query;
 
     public HistoryApi(LocalNode node) {
         this.node = node;
@@ -77,32 +78,31 @@ public final class HistoryApi {
         });
     }
 
-    private Map<String, Map<Long, String>> ownTimes() {
-        Map<String, Map<Long, String>> stores = new HashMap<>();
+    private Map<String, StoreTimes> ownTimes() {
+        Map<String, StoreTimes> stores = new HashMap<>();
         node.delivery().times().forEach((store, times) -> {
             Map<Long, String> byRevision = new HashMap<>();
             times.forEach((revision, time) ->
                     byRevision.put(revision.value(), time.equals(Instant.EPOCH) ? "unknown" : time.toString()));
-            stores.put(store, byRevision);
+            stores.put(store, new StoreTimes(byRevision, node.delivery().skipped(store)));
         });
         return stores;
     }
 
     /** @param alias empty for all clusters */
-    private LazyList<Change> list(
-            Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times, String alias, int limit) {
-        List<MasterChange> newestFirst = new ArrayList<>(node.state().history().all());
-        Collections.reverse(newestFirst);
-        newestFirst.removeIf(change -> !alias.isEmpty() && !change.alias().equals(alias));
+    private LazyList<Change> list(Map<GroupMember, Optional<Map<String, StoreTimes>>> times, String alias, int limit) {
+        MasterHistory history = node.state().history();
+        List<MasterChange> newestFirst = (alias.isEmpty() ? history.all() : history.of(alias)).reversed();
         return LazyList.of(newestFirst.stream().limit(limit).toList(), change -> {
-            long revision = change.revision().value();
+            // no node keeps the times of the other changes
+            Map<GroupMember, Optional<Map<String, StoreTimes>>> reports = history.isRecent(change) ? times : Map.of();
             Map<String, Map<String, @Nullable String>> delivered = new LinkedHashMap<>();
             List<String> unreachable = new ArrayList<>();
-            times.forEach((member, stores) -> stores.ifPresentOrElse(
+            reports.forEach((member, stores) -> stores.ifPresentOrElse(
                     known -> {
                         Map<String, @Nullable String> byStore = new LinkedHashMap<>();
                         delivered.put(member.id(), byStore);
-                        known.forEach((store, byRevision) -> byStore.put(store, byRevision.get(revision)));
+                        known.forEach((store, own) -> byStore.put(store, own.of(change)));
                         node.state().stores().of(member.id()).stream()
                                 .filter(store ->
                                         store.isMissing() && change.revision().isNewerThan(store.held(change.alias())))

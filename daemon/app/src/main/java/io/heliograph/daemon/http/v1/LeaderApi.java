@@ -58,7 +58,8 @@ public record LeaderApi(ReplicatedLog log, WriteHandler writes) {
             String detail = "transfer of leadership to " + to + " not confirmed: " + HttpProblem.messageOf(e, TIMEOUT);
             return HttpProblem.causeOf(e) instanceof IllegalArgumentException
                     ? ProblemKind.CONFLICT.response(detail, NotCommitted.REFUSED)
-                    : ProblemKind.OUTCOME_UNKNOWN.response(detail, NotCommitted.UNKNOWN);
+                    : ProblemKind.OUTCOME_UNKNOWN.response(
+                            detail + "; " + to + " may still become the leader", NotCommitted.UNKNOWN);
         }
     }
 }

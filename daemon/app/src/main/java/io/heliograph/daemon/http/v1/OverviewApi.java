@@ -19,7 +19,9 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.runtime.LiveController;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.Collection;
@@ -60,6 +62,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
             @Nullable String denied,
             @Nullable String rebuildDenied,
             @Nullable Instant pausedUntil,
+            @Nullable LastChange lastChange,
             @JsonUnwrapped LocalNode.Age age,
             boolean current,
             StatusApi.GroupStatus status,
@@ -67,6 +70,16 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
             int waitingCount,
             List<String> waiting,
             LazyList<Row> clusters) {}
+
+    record LastChange(String cluster, MasterChange.Kind kind, HostPort to, Instant time) {
+        /** @param history oldest first */
+        static @Nullable LastChange of(List<MasterChange> history) {
+            MasterChange last = history.isEmpty() ? null : history.getLast();
+            return last == null
+                    ? null
+                    : new LastChange(last.alias(), last.kind(), last.to(), Instant.ofEpochMilli(last.decidedAt()));
+        }
+    }
 
     record NodeSeverity(String id, Severity severity, Map<String, Severity> stores) {
         static NodeSeverity of(String id, Health health) {
@@ -149,13 +162,13 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
         List<Ranked> matching = request.query("cluster")
                 .map(alias -> Stream.of(node.cluster(alias)))
                 .orElseGet(all::stream)
-                .filter(cluster -> search.isEmpty() || matches(cluster, search))
                 .map(cluster -> {
                     ClusterReport report = reports.computeIfAbsent(
                             cluster.alias(), alias -> status.collector().report(cluster));
                     return new Ranked(cluster, report, report.severity());
                 })
                 .filter(each -> !onlyProblems || each.hasProblem())
+                .filter(each -> search.isEmpty() || matches(each, search))
                 .sorted(STALE_FIRST)
                 .toList();
         List<Ranked> shown =
@@ -178,6 +191,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
                         ? null
                         : caller.name() + " has the role " + caller.role().word() + "; a rebuild needs the role admin",
                 ClusterJson.deadline(node.state().pausedUntil()),
+                LastChange.of(node.state().history().all()),
                 node.age(),
                 status.collector().behindSince().isEmpty(),
                 status.render(health, MAX_PROBLEMS),
@@ -189,10 +203,14 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
                 LazyList.of(shown, each -> row(each, lags.get(each.cluster().alias()), caller)));
     }
 
-    private static boolean matches(RegisteredCluster cluster, String search) {
-        Stream<HostPort> servers = Stream.concat(
-                Stream.of(cluster.master().address()),
-                cluster.monitoring().stream().flatMap(monitoring -> monitoring.servers().stream()));
+    private static boolean matches(Ranked row, String search) {
+        RegisteredCluster cluster = row.cluster();
+        Stream<HostPort> servers = Stream.of(
+                        Stream.of(cluster.master().address()),
+                        cluster.servers().stream(),
+                        Stream.ofNullable(cluster.formerMaster()).map(Tenure.FormerMaster::address),
+                        row.report().named().stream().flatMap(named -> Stream.ofNullable(named.master())))
+                .flatMap(each -> each);
         return Stream.concat(Stream.of(cluster.alias()), servers.map(HostPort::toString))
                 .anyMatch(name -> name.toLowerCase(Locale.ROOT).contains(search));
     }

@@ -21,10 +21,10 @@ record TimelineJson(
         @Nullable String unconfirmedCommits,
         List<StepJson> timeline) {
 
-    record StepJson(Instant time, Step.Type type, String text) {}
+    record StepJson(Instant time, String type, String text) {}
 
     static TimelineJson of(MasterChange change) {
-        return of(change.timeline(), change);
+        return of(change.timeline(), false, change);
     }
 
     /** @param history the cluster's changes of master, oldest first */
@@ -33,6 +33,7 @@ record TimelineJson(
         int oldest = Reparents.isPromoted(reparent) ? 0 : Math.max(0, history.size() - 1);
         return of(
                 reparent.timeline(),
+                reparent.to().equals(reparent.from()),
                 history.stream()
                         .skip(oldest)
                         .filter(change -> change.from().equals(reparent.from())
@@ -42,7 +43,7 @@ record TimelineJson(
     }
 
     /** @param change null if the master has not changed */
-    private static TimelineJson of(List<Step> steps, @Nullable MasterChange change) {
+    private static TimelineJson of(List<Step> steps, boolean keepsMaster, @Nullable MasterChange change) {
         String reported = steps.stream()
                 .filter(step -> step.type() == Step.Type.DATA_LOSS)
                 .map(Step::text)
@@ -54,12 +55,30 @@ record TimelineJson(
                 Step.isOutageLowerBound(steps),
                 change == null ? reported : TimelineText.dataLoss(change, reported),
                 change == null ? null : TimelineText.unconfirmedCommits(change),
-                steps(steps));
+                keepsMaster && Step.first(Step.Type.ABORTED, steps).isPresent()
+                        ? stepsOfRollback(steps)
+                        : steps(steps));
     }
 
     static List<StepJson> steps(List<Step> steps) {
+        return steps.stream().map(step -> json(step, step.type().text())).toList();
+    }
+
+    /** A rollback passes through the phases of a promotion, but promotes no server, and completes no change. */
+    private static List<StepJson> stepsOfRollback(List<Step> steps) {
+        boolean hasStoppedWrites = Step.startOfOutage(steps).isPresent();
         return steps.stream()
-                .map(step -> new StepJson(Instant.ofEpochMilli(step.time()), step.type(), step.text()))
+                .filter(step -> step.type() != Step.Type.PROMOTED)
+                .filter(step -> hasStoppedWrites || step.type() != Step.Type.WRITES_RESUMED)
+                .map(step -> json(
+                        step,
+                        step.type() == Step.Type.COMPLETED
+                                ? "rolled-back"
+                                : step.type().text()))
                 .toList();
+    }
+
+    private static StepJson json(Step step, String type) {
+        return new StepJson(Instant.ofEpochMilli(step.time()), type, step.text());
     }
 }

@@ -242,7 +242,7 @@ public record TopologyApi(LocalNode node, LiveController controller, Preflights 
         ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
-                LossSummary.ofLast(node.state().history().of(cluster.alias())),
+                LossSummary.ofLast(cluster, node.state().history()),
                 cluster.isWithdrawn(),
                 node.state().isBlank(cluster),
                 shown.severity(),

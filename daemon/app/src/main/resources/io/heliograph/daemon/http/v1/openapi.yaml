@@ -286,7 +286,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: acknowledge
-      summary: End the cooldown after an automatic failover, and the problems publish-rejected and lost-writes
+      summary: End the cooldown after an automatic failover, and the problems of a rejected publish, lost writes and a failed rebuild
       x-role: write
       requestBody:
         content:
@@ -668,7 +668,7 @@ paths:
       summary: The latest changes of master, newest first, with the time of delivery to each store of each node
       x-role: read
       parameters:
-        - { name: cluster, in: query, description: Only the changes of this alias., schema: { type: string } }
+        - { name: cluster, in: query, description: "Only the changes of this alias, with up to three that are older than the group's last 1000.", schema: { type: string } }
         - { name: limit, in: query, schema: { type: integer, minimum: 0, maximum: 1000, default: 1000 } }
       responses:
         "200": { description: At most 1000., content: { application/json: { schema: { type: array, items: { $ref: "#/components/schemas/MasterChange" } } } } }
@@ -917,7 +917,7 @@ paths:
       summary: One row for each cluster, with the master that each data centre names; old masters come first, then other problems
       x-role: read
       parameters:
-        - { name: search, in: query, description: "A part of the alias or of any server's address, in any case.", schema: { type: string } }
+        - { name: search, in: query, description: "A part of the alias or of the address of any server or old master, in any case.", schema: { type: string } }
         - { name: cluster, in: query, description: Only this alias; 404 if it is unknown., schema: { type: string } }
         - { name: problems, in: query, description: "Only clusters that have a problem, or no master in some data centre.", schema: { type: boolean, default: false } }
         - { name: offset, in: query, description: The number of rows to skip., schema: { type: integer, minimum: 0, default: 0 } }
@@ -1227,11 +1227,12 @@ components:
         admit: { type: array, items: { type: string } }
         binlogClients: { type: array, items: { type: string } }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
+        ownPausedUntil: { description: "The end of the cluster's own pause.", $ref: "#/components/schemas/Deadline" }
         pausedUntil: { description: "The later of the cluster's pause and that of all clusters. A time in the year 9999 stands for the pause of a restored group, which only DELETE /v1/pause ends.", $ref: "#/components/schemas/Deadline" }
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, acksFrom, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, publishReplicas, maxReplicaLag, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, acksFrom, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, publishReplicas, maxReplicaLag, cooldownUntil, pausedUntil, ownPausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1339,6 +1340,11 @@ components:
         current: { description: "False if the node has no quorum or is behind. Its responses then have the header Heliograph-Behind.", type: boolean }
         asOf: { $ref: "#/components/schemas/AsOf" }
         pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
+        lastChange:
+          description: The latest change of master; null if there has been none.
+          type: [object, "null"]
+          properties: { cluster: { type: string }, kind: { enum: [published, detected, switchover, failover] }, to: { $ref: "#/components/schemas/HostPort" }, time: { type: string, format: date-time } }
+          required: [cluster, kind, to, time]
         nodes:
           description: The worst problem of each member and store, as in /v1/status. A store without a problem is left out.
           type: array
@@ -1375,7 +1381,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, changedAt, named]
             additionalProperties: false
-      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, rebuildDenied, quorum, current, asOf, pausedUntil, nodes, clusters]
+      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, rebuildDenied, quorum, current, asOf, pausedUntil, lastChange, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object
@@ -1498,7 +1504,7 @@ components:
         type: object
         properties:
           time: { description: By the clock of the node that recorded it., type: string, format: date-time }
-          type: { enum: [writes-stopped, writes-already-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, writes-resumed, repointed, saved, copying, copied, blocked, aborted, failed, completed] }
+          type: { enum: [writes-stopped, writes-already-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, writes-resumed, repointed, saved, copying, copied, blocked, aborted, failed, completed, rolled-back] }
           text: { type: string }
         required: [time, type, text]
         additionalProperties: false
@@ -1646,7 +1652,10 @@ components:
         by: { type: string, description: "Name and authentication method of the caller; empty without authentication." }
         revision: { $ref: "#/components/schemas/Revision" }
         time: { type: string, format: date-time }
-        delivered: { type: object, additionalProperties: { type: object, additionalProperties: { type: [string, "null"] } } }
+        delivered:
+          description: "By node and store: the time of delivery; skipped if the store confirmed only a later change; unknown if it has this change or a later one, since before the node's start; null if it lacks the change. Empty for a change that is not among the group's last 1000."
+          type: object
+          additionalProperties: { type: object, additionalProperties: { type: [string, "null"] } }
         unreachable: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }

@@ -2,6 +2,7 @@ package io.heliograph.failover.db.client;
 
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.Outcome;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.ServerText;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,7 @@ public final class ServerError extends Exception {
 
     /** Describes a response that cannot be parsed, without the exception's message, which can quote the response. */
     static String describeInvalid(Throwable failure) {
-        return "invalid response (" + failure.getClass().getSimpleName() + ")";
+        return "invalid response (" + ErrorMessages.kindOf(failure) + ")";
     }
 
     /** Whether PostgreSQL is starting, recovering or shutting down (SQLSTATE 57P03, {@code cannot_connect_now}). */

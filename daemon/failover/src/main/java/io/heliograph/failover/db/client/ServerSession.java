@@ -3,6 +3,7 @@ package io.heliograph.failover.db.client;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.kv.ErrorMessages;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.time.Duration;
@@ -82,7 +83,7 @@ final class ServerSession implements AutoCloseable {
             throw new IOException(
                     cause instanceof TimeoutException
                             ? "no response within " + timeout.toSeconds() + " s"
-                            : Objects.requireNonNullElse(cause.getMessage(), cause.toString()),
+                            : Objects.requireNonNullElse(cause.getMessage(), ErrorMessages.kindOf(cause)),
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -132,7 +133,7 @@ final class ServerSession implements AutoCloseable {
             }
             String message = cause instanceof TimeoutException
                     ? "no response in time"
-                    : Objects.requireNonNullElse(cause.getMessage(), cause.toString());
+                    : Objects.requireNonNullElse(cause.getMessage(), ErrorMessages.kindOf(cause));
             throw cause instanceof CancellationException ? new NotSent(message) : new IOException(message, e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -346,10 +346,31 @@ class RebuildScenarioTest extends Scenario {
         start(three(version));
         sim.rebuilds.outcome = CopyResult.Kind.REFUSED;
 
-        rebuild(last);
+        heliograph("rebuild orders db3:3306 --discard-errant");
 
         expect(last, Phase.FAILED);
+        sim.run(10_000);
+        assertThat(rebuildOf(last).timeline()).extracting(Step::type).doesNotContain(Step.Type.DATA_LOSS);
+        assertThat(awaitText(Condition.REBUILD_STALLED, 5_000))
+                .contains("cannot log in to the donor", "erased nothing");
+        heliograph("acknowledge orders");
         expectHealth();
+    }
+
+    @Test
+    void when_a_failed_rebuild_is_repeated_with_success_then_its_problem_ends() {
+        start(three(MARIADB));
+        CopyResult.Kind success = sim.rebuilds.outcome;
+        sim.rebuilds.outcome = CopyResult.Kind.REFUSED;
+        rebuild(last);
+        awaitText(Condition.REBUILD_STALLED, 20_000);
+        sim.run(10_000);
+        sim.rebuilds.outcome = success;
+
+        runShownCommand();
+
+        expect(last, Phase.COMPLETED);
+        sim.expect("the problem ends", 5_000, () -> !sim.status().has(Condition.REBUILD_STALLED));
     }
 
     @Test

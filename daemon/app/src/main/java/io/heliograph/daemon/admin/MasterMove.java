@@ -35,9 +35,22 @@ public record MasterMove(
         boolean hasArrived =
                 (to != null && isMaster.test(to)) || (toDataCentre != null && toDataCentre.equals(dataCentre));
         return Decision.of(Optional.of("the master of " + cluster.alias() + " is " + master
-                        + (dataCentre == null ? "" : " in " + dataCentre))
+                        + (dataCentre == null ? "" : " in " + dataCentre) + (isElsewhere ? unknownOrigin(cluster) : ""))
                 .filter(unused ->
                         (isElsewhere || hasArrived) && !cluster.isChangingMaster() && !cluster.isWithdrawn()));
+    }
+
+    /** It may have been retired, which is no error, or be mistyped. */
+    private String unknownOrigin(RegisteredCluster cluster) {
+        if (from != null && !cluster.servers().contains(from)) {
+            return "; it has no server " + from;
+        }
+        return fromDataCentre != null
+                        && cluster.servers().stream()
+                                .flatMap(server -> cluster.dataCentreOf(server).stream())
+                                .noneMatch(fromDataCentre::equals)
+                ? "; it has no server in " + fromDataCentre
+                : "";
     }
 
     /** Returns the replicas that the data centres allow; empty if none is named. */

@@ -28,7 +28,7 @@ final class AcknowledgeCommand extends WriteCommand {
     String summary(JsonNode response) {
         return summary(
                 response,
-                alias + " is now free of a cooldown, and of the problems that needed an acknowledgement",
+                alias + " is acknowledged; heliograph status shows any problem that remains",
                 alias + " is not in cooldown");
     }
 }

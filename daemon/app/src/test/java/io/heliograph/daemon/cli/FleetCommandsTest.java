@@ -128,6 +128,16 @@ class FleetCommandsTest {
         assertThat(node.log.appended()).isEqualTo(appended);
     }
 
+    @ParameterizedTest
+    @CsvSource({"@dc9, no server in dc9", "db9:3306, no server db9:3306"})
+    void when_a_switchover_starts_from_a_place_without_a_server_then_it_says_so(String from, String note) {
+        done(ADD);
+
+        assertThat(done("switchover orders --from " + from))
+                .startsWith("unchanged")
+                .contains(note);
+    }
+
     @Test
     void when_a_data_centre_is_in_maintenance_then_its_servers_are_avoided_but_not_in_maintenance() {
         done(ADD);

@@ -254,6 +254,13 @@ public final class Advice {
                 new Action(Kind.REBUILD, server));
     }
 
+    /** It has no command: the server may be healthy, and acknowledging also ends a cooldown. */
+    public static Remedy repeatOrAcknowledgeRebuild(String alias, HostPort server) {
+        return Remedy.of("If " + server + " still needs it, remove that cause, and run "
+                + Commands.rebuild(alias, server) + ". Otherwise, end this warning with heliograph acknowledge " + alias
+                + ", which also ends a cooldown.");
+    }
+
     public static Remedy convertMemoryTables() {
         return Remedy.of("First convert those tables to InnoDB on the master. A rebuild alone does not help.");
     }

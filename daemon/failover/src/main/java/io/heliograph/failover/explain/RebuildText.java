@@ -166,10 +166,6 @@ public final class RebuildText {
         return tool(plan) + " has failed: " + cause;
     }
 
-    public static String nothingErased(String failure) {
-        return failure + "; this attempt has erased nothing";
-    }
-
     private static String tool(Rebuild.Plan plan) {
         return plan.method() == Rebuild.Method.CLONE ? "the clone plugin" : "the rebuild hook";
     }
@@ -207,11 +203,7 @@ public final class RebuildText {
     }
 
     public static String failed(HostPort server, boolean isIncomplete) {
-        return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt");
-    }
-
-    public static String acknowledgeFailure(String alias) {
-        return "heliograph acknowledge " + alias + " ends this problem without a rebuild";
+        return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt, and nothing was erased");
     }
 
     public static String incompleteActsAsMaster(HostPort server) {

@@ -418,7 +418,7 @@ public final class Rebuilding {
                 commit(withNothingErased(withFailure(
                         state.withRebuild(
                                 server, rebuild().withoutAnnouncedLoss().withoutErasure()),
-                        RebuildText.nothingErased(failed.text()))));
+                        failed.text())));
             // demoting a donor disconnects its clients, and a backup is one
             case FAILED, UNKNOWN ->
                 master.equals(erasure().master())

@@ -275,7 +275,7 @@ public record Conditions(
             return Optional.of(failed);
         }
         return rebuild.isUnacknowledged() && !server.equals(master())
-                ? Optional.of(failed.withFact(RebuildText.acknowledgeFailure(cluster.alias()))
+                ? Optional.of(failed.withRemedy(Advice.repeatOrAcknowledgeRebuild(cluster.alias(), server))
                         .withImpact(Impact.NONE_YET))
                 : Optional.empty();
     }

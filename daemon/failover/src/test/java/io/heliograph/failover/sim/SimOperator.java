@@ -296,7 +296,7 @@ public final class SimOperator {
     }
 
     private boolean runSafeCommand(Remedy remedy) {
-        if (isOneOf(remedy, Advice.reviewLoss(ALIAS))) {
+        if (isOneOf(remedy, Advice.reviewLoss(ALIAS)) || isAboutNeedlessRebuild(remedy)) {
             return run("heliograph acknowledge " + ALIAS);
         } else if (remedy.equals(Advice.AWAIT_APPLIER.or(Advice.abortToKeepMaster(ALIAS)))) {
             Reparent.Wait wait = sim.reparent().progress().waitingFor();
@@ -306,6 +306,14 @@ public final class SimOperator {
         return changesSomething(remedy.command())
                 && !hasFailedToSave(remedy.command())
                 && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));
+    }
+
+    /** A server that needs a rebuild has another condition, which advises it. */
+    private boolean isAboutNeedlessRebuild(Remedy remedy) {
+        return sim.status().worst().severity() != Condition.Severity.CRITICAL
+                && sim.servers.all().stream()
+                        .anyMatch(
+                                server -> isOneOf(remedy, Advice.repeatOrAcknowledgeRebuild(ALIAS, server.address())));
     }
 
     /** Returns false if the server's process list shows no lock. */

@@ -1,6 +1,5 @@
 package io.heliograph.it.e2e.page;
 
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +10,7 @@ import io.heliograph.it.e2e.Page;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.ZooKeeperServer;
 import io.heliograph.testing.Patience;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -90,13 +90,15 @@ class PageFaultsIT {
             sql.startWithoutWaiting();
         }
 
-page.awaitText(".change", "127.0.0.44", "dc2 has the new master");
-page.browser().click("//li[2]//summary");
-page.browser().click("//li[3]//summary");
-// one write can have been waiting for a connection, and then succeeds
-assertThat(List.of(page.text(".change:nth-child(2)"), page.text(".change:nth-child(3)")))
- .allSatisfy(text -> assertThat(text).contains("dc1 has the new master"))
- .anySatisfy(text -> assertThat(text).contains("dc2 skipped this master: sql").doesNotContain("dc2 has"));
+        page.awaitText(".change", "127.0.0.44", "dc2 has the new master");
+        page.browser().click("//li[2]//summary");
+        page.browser().click("//li[3]//summary");
+        // one write can have been waiting for a connection, and then succeeds
+        assertThat(List.of(page.text(".change:nth-child(2)"), page.text(".change:nth-child(3)")))
+                .allSatisfy(text -> assertThat(text).contains("dc1 has the new master"))
+                .anySatisfy(text -> assertThat(text)
+                        .contains("dc2 skipped this master: sql")
+                        .doesNotContain("dc2 has"));
     }
 
     @Test

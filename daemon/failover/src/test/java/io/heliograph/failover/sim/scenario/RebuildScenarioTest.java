@@ -352,7 +352,7 @@ class RebuildScenarioTest extends Scenario {
         sim.run(10_000);
         assertThat(rebuildOf(last).timeline()).extracting(Step::type).doesNotContain(Step.Type.DATA_LOSS);
         assertThat(awaitText(Condition.REBUILD_STALLED, 5_000))
-                .contains("cannot log in to the donor", "erased nothing");
+                .contains("cannot log in to the donor", "nothing was erased");
         heliograph("acknowledge orders");
         expectHealth();
     }
@@ -367,7 +367,7 @@ class RebuildScenarioTest extends Scenario {
         sim.run(10_000);
         sim.rebuilds.outcome = success;
 
-        runShownCommand();
+        rebuild(last);
 
         expect(last, Phase.COMPLETED);
         sim.expect("the problem ends", 5_000, () -> !sim.status().has(Condition.REBUILD_STALLED));

@@ -18,7 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last {@value #CAPACITY} master changes of all clusters. From {@link FormatLevel#OLDER_CHANGES} on, each cluster also keeps a few older ones.
+ * The last {@value #CAPACITY} master changes of all clusters. From {@link FormatLevel#OLDER_CHANGES} on, each cluster also
+ * keeps a few older ones.
  *
  * <p>Threads: written by the state machine's thread only, read by any. {@link #hash} needs the lock of the state
  * machine.
@@ -48,7 +49,10 @@ public final class MasterHistory {
     /** The entries of the last {@link #hash}, with their hashes. */
     private IdentityHashMap<MasterChange, Long> hashes = new IdentityHashMap<>();
 
-    /** Returns the last {@value #CAPACITY}, oldest first; immutable. The changes of one log entry share a revision, and appear together. */
+    /**
+     * Returns the last {@value #CAPACITY}, oldest first; immutable. The changes of one log entry share a revision, and
+     * appear together.
+     */
     public List<MasterChange> all() {
         return history;
     }

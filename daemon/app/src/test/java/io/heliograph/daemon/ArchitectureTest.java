@@ -154,7 +154,7 @@ class ArchitectureTest {
                 failover.model failover.plan failover.rebuild failover.topology
             failover.runtime: net command command.failover fsm raft core.condition core.group core.masters core.process
                 core.text failover.control failover.control.step failover.db failover.db.client failover.explain
-                failover.model failover.plan failover.status failover.topology
+                failover.model failover.plan failover.status failover.topology kv
             failover.status: net command command.failover command.remedy fsm core.condition failover.db failover.detect
                 failover.explain failover.model failover.plan failover.rebuild failover.reparent failover.roles
                 failover.topology

@@ -61,7 +61,8 @@ public record Step(
         ABORTED,
         /**
          * The operation is over. The step names any server that does not replicate from the new master, and says if the
-         * {@code post-promote} hook failed. It appears as {@code rolled-back} if an aborted operation has kept the old master.
+         * {@code post-promote} hook failed. It appears as {@code rolled-back} if an aborted operation has kept the
+         * old master.
          */
         COMPLETED,
         /**

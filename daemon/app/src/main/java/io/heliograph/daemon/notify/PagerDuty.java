@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 import org.apache.commons.lang3.StringUtils;
 
 /**
- * Turns events into requests of PagerDuty's Events API v2. A trigger whose key has an open incident pages nobody. So a
+ * Turns events into requests of PagerDuty's Events API v2. A trigger whose key has an open incident sends no page. So a
  * subject has a key for each severity, and a new critical problem first resolves its key.
  *
  * @param group differs between any two groups, even if they have the same name

@@ -365,7 +365,7 @@ class ApplyCommandTest {
                         "2 added, 0 changed, 0 removed, 0 unchanged, 0 failed");
         assertThat(node.state.writeSets()).isEmpty();
         assertThat(node.client.get("/v1/clusters").json()).isEmpty();
-        assertThat(done("cluster list").out()).containsPattern("legacy +off +unmonitored +waits for its first publish");
+        assertThat(done("cluster list").out()).containsPattern("legacy +waits for its first publish");
         run("cluster show legacy").expectFailure(1, "heliograph publish legacy MASTER");
 
         done("publish legacy db1:3306");

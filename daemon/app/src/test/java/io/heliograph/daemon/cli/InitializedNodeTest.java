@@ -12,6 +12,8 @@ import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -66,7 +68,7 @@ class InitializedNodeTest {
     @Test
     void when_masters_are_submitted_with_c_then_the_keys_are_rewritten_and_printed_as_by_orchestrator_client() {
         done("cluster add orders 127.0.0.31:3306");
-        String before = done("cluster list");
+        long before = revisionOf("orders");
         String[] keys = {
             "mysql/master/orders:127.0.0.31:3306",
             "mysql/master/orders/hostname:127.0.0.31",
@@ -79,7 +81,7 @@ class InitializedNodeTest {
         run("-c submit-masters-to-kv-stores -i 127.0.0.31").expectDone(keys);
         assertThat(done("-c submit-masters-to-kv-stores").lines()).containsSequence(keys);
 
-        assertThat(done("cluster list")).as("the revision").isNotEqualTo(before);
+        assertThat(revisionOf("orders")).isGreaterThan(before);
         run("-c submit-masters-to-kv-stores -alias nosuch")
                 .expectFailure(1, "Unable to determine cluster name. clusterHint=nosuch");
         run("-c api -path submit-masters-to-kv-stores").expectFailure(1, "state-changing-gets");
@@ -239,5 +241,12 @@ class InitializedNodeTest {
 
         assertThat(Run.of("check-config", "--config=" + file).exitCode()).isZero();
         Run.of("check-config", "--config=" + renamed).expectFailure(2, "node.data-dir", "of group 'test'");
+    }
+
+    private long revisionOf(String alias) {
+        Matcher revision =
+                Pattern.compile("\"revision\" *: *(\\d+)").matcher(done("cluster show " + alias + " --json"));
+        assertThat(revision.find()).isTrue();
+        return Long.parseLong(revision.group(1));
     }
 }

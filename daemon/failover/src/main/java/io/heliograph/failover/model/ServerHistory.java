@@ -34,8 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and
  *     had no source
  * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat
- *     from its source. It is measured between two probes, and a MySQL replica reports its start; 0 unless both had a {@link ServerStatus#receiverProgress}, or
- *     the source {@link #isSourceSilent was silent} when the connection ended
+ *     from its source. It is measured between two probes, and a MySQL replica reports its start; 0 unless both had a
+ *     {@link ServerStatus#receiverProgress}, or the source {@link #isSourceSilent was silent} when the connection ended
  * @param maxWaitingCommits how many of the transactions in {@code written} can have been waiting for a semi-sync ACK;
  *     null unless its commits are known to have needed one
  */
@@ -195,7 +195,7 @@ public record ServerHistory(
     /** Builds the histories of a cluster's servers from one node's probes. */
     public static final class Tracker {
 
-        /** A replica's own clock adds the silence before the first probe, but a clock that jumps adds no more than this. */
+        /** A replica's own clock adds the silence before the first probe; a clock that jumps adds at most this. */
         private static final long MAX_UNSEEN_SILENCE_MILLIS = 400;
 
         private static final Duration QUIET_PERIOD = Duration.ofSeconds(5);

@@ -450,7 +450,7 @@ public record Assessment(
         List<HostPort> remaining = replicas()
                 .filter(server -> !server.equals(candidate)
                         && at(server).server().isReplicating()
-                        && isReceivingInTime(server)
+                        && at(server).server().lagSeconds() <= Candidates.MAX_LAG_SECONDS
                         && !observations.missingAccounts().containsKey(server))
                 .toList();
         if (isAsynchronous()) {
@@ -472,15 +472,6 @@ public record Assessment(
         return Optional.of(new Warning(
                 isStrict ? Warning.Kind.WRITES_BLOCKED : Warning.Kind.OTHER,
                 ReadinessText.tooFewAcksAfterFailover(candidate, isStrict)));
-    }
-
-    /** A replica sends its ACKs before it applies, but one with a full disk stops receiving. */
-    private boolean isReceivingInTime(HostPort server) {
-        ServerStatus replica = at(server).server();
-        return replica.lagSeconds() <= Candidates.MAX_LAG_SECONDS
-                || loss().millis(replica)
-                        .filter(period -> period <= Candidates.MAX_LAG_SECONDS * 1_000L)
-                        .isPresent();
     }
 
     /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */

@@ -107,13 +107,13 @@ class PageFaultsIT {
         register("busy");
         HeliographNode leader = group.awaitLeader();
         publish(leader, "quiet", 44);
-        leader.post("/v1/clusters/quiet/rename", Map.of("alias", "calm")).orThrow();
+        leader.post("/v1/clusters/quiet/rename", Map.of("alias", "rare")).orThrow();
         IntStream.range(0, 1_010).forEach(i -> publish(leader, "busy", 45 + i % 2));
 
-        page.open(follower(), "#/clusters/calm");
+        page.open(follower(), "#/clusters/rare");
 
-        page.awaitText(".change", "calm", "127.0.0.41:3306 → 127.0.0.44:3306");
-        assertThat(group.cli("history", "calm", "--endpoint=" + leader.httpUri())
+        page.awaitText(".change", "rare", "127.0.0.41:3306 → 127.0.0.44:3306");
+        assertThat(group.cli("history", "rare", "--endpoint=" + leader.httpUri())
                         .stdout())
                 .contains("127.0.0.44:3306");
     }

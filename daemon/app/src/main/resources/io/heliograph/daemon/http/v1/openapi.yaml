@@ -1345,6 +1345,7 @@ components:
           type: [object, "null"]
           properties: { cluster: { type: string }, kind: { enum: [published, detected, switchover, failover] }, to: { $ref: "#/components/schemas/HostPort" }, time: { type: string, format: date-time } }
           required: [cluster, kind, to, time]
+          additionalProperties: false
         nodes:
           description: The worst problem of each member and store, as in /v1/status. A store without a problem is left out.
           type: array

@@ -444,7 +444,9 @@ class V1ApiTest {
         node.log.failWith(new IllegalStateException("it did not take over"));
         Reply late = client.call("POST", "/v1/leader", "{\"to\":\"dc1\"}");
         assertThat(late.status()).isEqualTo(504);
-        assertThat(late.detail()).isEqualTo("transfer of leadership to dc1 not confirmed: it did not take over");
+        assertThat(late.detail())
+                .isEqualTo("transfer of leadership to dc1 not confirmed: it did not take over;"
+                        + " dc1 may still become the leader");
         assertThat(late.json().path("outcome").asText()).isEqualTo("unknown");
         node.log.failWith(new IllegalArgumentException("no voter has the id 'dc1'"));
         Reply refused = client.call("POST", "/v1/leader", "{\"to\":\"dc1\"}");

@@ -345,7 +345,7 @@ class HostileServerTest {
     @Test
     void when_a_number_is_malformed_then_the_error_does_not_quote_it() {
         respond(role("replicas", "s3cret"), List.of());
-        assertThat(outcome(false)).isEqualTo("invalid response (NumberFormatException)");
+        assertThat(outcome(false)).isEqualTo("invalid response (number format)");
     }
 
     @Test
@@ -416,6 +416,6 @@ class HostileServerTest {
             })
     void when_a_numeric_setting_is_text_then_the_probe_fails(String setting) {
         respond(role("settings", setting + "=s3cret"), List.of());
-        assertThat(outcome(false)).isEqualTo("invalid response (NumberFormatException)");
+        assertThat(outcome(false)).isEqualTo("invalid response (number format)");
     }
 }

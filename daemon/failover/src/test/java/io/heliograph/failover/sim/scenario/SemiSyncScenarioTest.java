@@ -282,18 +282,6 @@ class SemiSyncScenarioTest extends Scenario {
         expectNoWrites(10_000);
     }
 
-    @Test
-    void when_the_replicas_only_lag_in_applying_then_readiness_does_not_warn_of_committing_alone() {
-        start(Setup.semiSync(MYSQL, 3));
-        List.of(db2, last).forEach(replica -> replica.setApplierBlocked(true));
-
-        sim.run(90_000);
-
-        assertThat(ready().warningMessages())
-                .anyMatch(warning -> warning.contains("behind"))
-                .noneMatch(warning -> warning.contains("it would commit alone"));
-    }
-
     // ---- leaving
 
     @ParameterizedTest

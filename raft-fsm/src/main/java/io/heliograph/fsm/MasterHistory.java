@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last {@value #CAPACITY} master changes of all clusters. From {@link FormatLevel#OLDER_CHANGES} on, each cluster also
- * keeps a few older ones.
+ * The last {@value #CAPACITY} master changes of all clusters. From {@link FormatLevel#OLDER_CHANGES} on, each
+ * cluster also keeps a few older ones.
  *
  * <p>Threads: written by the state machine's thread only, read by any. {@link #hash} needs the lock of the state
  * machine.

@@ -245,7 +245,7 @@ class InitializedNodeTest {
 
     private long revisionOf(String alias) {
         Matcher revision =
-                Pattern.compile("\"revision\" *: *(\\d+)").matcher(done("cluster show " + alias + " --json"));
+                Pattern.compile("\"revision\" *: *(\\d+)").matcher(done("cluster show " + alias + " -o json"));
         assertThat(revision.find()).isTrue();
         return Long.parseLong(revision.group(1));
     }

@@ -6,6 +6,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayDeque;
@@ -314,6 +315,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     public void exceptionCaught(ChannelHandlerContext connected, Throwable cause) {
         if (cause.getCause() instanceof SSLException tls) {
             fail(new ServerError(ServerError.TLS_FAILED, "TLS: " + tls.getMessage()));
+        } else if (cause instanceof SocketException) {
+            failAsLost(cause); // a reset
         } else if (cause instanceof IOException || cause instanceof ServerError) {
             fail(cause);
         } else {
@@ -325,8 +328,13 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     @Override
     public void channelInactive(ChannelHandlerContext connected) {
-        fail(new IOException("the server closed the connection"));
+        failAsLost(new IOException("the server closed the connection"));
+    }
+
+    /** The owner of a failed query closes the connection, after which its loss would no longer be reported. */
+    private void failAsLost(Throwable cause) {
         lost.complete(null);
+        fail(cause);
     }
 
     private void fail(Throwable cause) {

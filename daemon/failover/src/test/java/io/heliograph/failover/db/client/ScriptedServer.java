@@ -61,6 +61,12 @@ final class ScriptedServer implements AutoCloseable {
                     StandardCharsets.ISO_8859_1);
         }
 
+        /** Ends the connection as a process that dies does: with a reset if it has not read everything. */
+        void close(boolean resets) throws IOException {
+            socket.setSoLinger(resets, 0);
+            socket.close();
+        }
+
         /** Returns when the client has sent its user name. */
         void greet() throws IOException {
             send(mysqlPacket(0, GREETING));

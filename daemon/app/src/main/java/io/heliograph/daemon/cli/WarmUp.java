@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli;
 
+import com.google.common.reflect.ClassPath;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationLoader;
 import io.heliograph.daemon.Daemon;
@@ -89,6 +90,14 @@ final class WarmUp {
                 .removeIf(name -> name.startsWith("HELIOGRAPH_") || name.startsWith("ORCHESTRATOR_"));
         commands.environment().put("XDG_CONFIG_HOME", settings.toString());
         commands.start().waitFor();
+        loadOwnClasses();
         System.exit(0);
+    }
+
+    /** A node's first failover would otherwise read and verify its classes while applications wait. */
+    private static void loadOwnClasses() throws IOException {
+        ClassPath.from(WarmUp.class.getClassLoader()).getAllClasses().stream()
+                .filter(each -> each.getName().startsWith("io.heliograph."))
+                .forEach(ClassPath.ClassInfo::load);
     }
 }

@@ -287,9 +287,21 @@ final class ClusterController {
             }
         } else if (cluster.isReparenting()
                 || (bypassesQueue && dueFailover(cluster, view).isPresent())
+                || expectsFailover(cluster)
                 || reconciler.isDue(cluster, view)) {
             start(view);
         }
+    }
+
+    /**
+     * Whether the loop is to log in to the replicas while the failover delay runs. A login takes about six round trips.
+     * Many failovers at once go through the {@link FailoverQueue} instead.
+     */
+    private boolean expectsFailover(RegisteredCluster cluster) {
+        return cluster.policy().isAutomatic()
+                && mayQueueFailover(cluster)
+                && observer.detector(cluster).hasJustDied(cluster)
+                && probes.areFewUnstable();
     }
 
     private void start(ClusterView view) {
@@ -504,6 +516,8 @@ final class ClusterController {
             reconciler.round(cluster, actions);
         } else if (dueFailover(cluster, probed).isPresent()) {
             loop.sleep(RETRY_INTERVAL);
+        } else if (expectsFailover(cluster)) {
+            loop.sleep(RECHECK_INTERVAL); // the next review ends the pause when the failover is due
         } else if (!context.wasDelayedWithin(RECHECK_INTERVAL) && reconciler.isDue(cluster, probed)) {
             // the periodic probes are behind, or a server has not responded to the admin login
             loop.sleep(RECHECK_INTERVAL);

@@ -188,6 +188,12 @@ public final class FailureDetector {
         return deadStreak.holds();
     }
 
+    /** Whether the master {@link #isMasterDead is dead}, and the cluster's delays may still hold its failover back. */
+    public boolean hasJustDied(RegisteredCluster cluster) {
+        Duration longest = Collections.max(List.of(failoverDelay(cluster), stallTimeout(cluster)));
+        return deadStreak.holds() && !deadStreak.heldFor(longest);
+    }
+
     /** Since when {@link Isolation#isRefusing} has held; empty if it does not hold. */
     public Optional<Moment> refusingSince() {
         return refusing.since();

@@ -73,6 +73,9 @@ public final class ProbeScheduler implements Probes {
      */
     private static final Duration INTERVAL_PER_CLUSTER = Duration.ofMillis(10);
 
+    /** As many rounds as a {@link WorkQueue} of the smallest capacity has room for. */
+    private static final int FEW_CLUSTERS = 4;
+
     private static final Duration MAX_MASTER_INTERVAL = Duration.ofSeconds(3);
     /** Must stay below {@link ClusterView#FRESH}. */
     private static final Duration MAX_REPLICA_INTERVAL = Duration.ofSeconds(8);
@@ -414,6 +417,11 @@ public final class ProbeScheduler implements Probes {
     }
 
     @Override
+    public boolean areFewUnstable() {
+        return unstable <= FEW_CLUSTERS;
+    }
+
+    @Override
     public Optional<News.Version> news(RegisteredCluster current) {
         Cluster cluster = clusters.get(current.alias());
         return cluster == null
@@ -584,8 +592,11 @@ public final class ProbeScheduler implements Probes {
         } else {
             normal = mayBeWritable ? MASTER_INTERVAL.toNanos() : replicaIntervalNanos;
             Duration shortest = isMaster || !mayFailOver(cluster.registered) ? URGENT_INTERVAL : WITNESS_INTERVAL;
-            interval = cluster.hasJustChanged() ? Math.min(normal, Math.max(shortest.toNanos(), urgency)) : normal;
-            isUrgent = interval < normal;
+            // the leader reads the servers itself until the new master is writable, and further probes delay that
+            boolean needsNews =
+                    cluster.hasJustChanged() && (context.isLeader() || !cluster.registered.isChangingMaster());
+            interval = needsNews ? Math.min(normal, Math.max(shortest.toNanos(), urgency)) : normal;
+            isUrgent = interval < normal && !cluster.registered.isChangingMaster();
             interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
         }
         interval = cluster.isPrioritized() ? Math.min(interval, DECISION_INTERVAL.toNanos()) : interval;

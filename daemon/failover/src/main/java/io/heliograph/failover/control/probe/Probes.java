@@ -21,6 +21,9 @@ public interface Probes {
     /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
     Duration masterInterval(String alias);
 
+    /** Whether so few clusters are unstable that the leader can work on all of them at once. */
+    boolean areFewUnstable();
+
     /** See {@link News#observe}; empty for a cluster that this node does not probe. */
     Optional<News.Version> news(RegisteredCluster cluster);
 

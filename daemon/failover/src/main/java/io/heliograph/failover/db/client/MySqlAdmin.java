@@ -38,8 +38,8 @@ public final class MySqlAdmin implements AutoCloseable {
     /** Between two checks whether a stopping applier waits for the rest of a partial transaction. */
     private static final Duration APPLIER_POLL_INTERVAL = Duration.ofMillis(200);
 
-    /** Between two checks whether a new master has its semi-sync replicas. */
-    private static final Duration REPLICA_POLL_INTERVAL = Duration.ofMillis(2);
+    /** Between two checks whether a new master has its semi-sync replicas. Each costs MySQL some milliseconds. */
+    private static final Duration REPLICA_POLL_INTERVAL = Duration.ofMillis(8);
 
     private static final Duration RECEIVER_HEAD_START = Duration.ofMillis(60);
 

@@ -65,6 +65,20 @@ class StallScenarioTest extends Scenario {
                 () -> sim.cluster().isReparenting());
     }
 
+    @Test
+    void when_the_master_is_dead_then_the_leader_logs_in_to_the_replicas_once_and_before_the_delay_ends() {
+        start(Setup.semiSync(MYSQL, 3));
+        long before = db2.locksTaken();
+
+        db1.kill();
+        expectNoFailover(550);
+
+        assertThat(db2.locksTaken()).isEqualTo(before + 1);
+        assertThat(db2.isReceiverStarted()).isTrue();
+        expectFailover();
+        assertThat(db2.locksTaken()).isEqualTo(before + 1);
+    }
+
     private Runnable cutNodesFromMaster() {
         return sim.network.cut(sim.nodes.stream().map(Network::host).toList(), List.of(Network.host(db1)));
     }

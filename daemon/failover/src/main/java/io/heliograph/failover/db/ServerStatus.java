@@ -85,6 +85,9 @@ public record ServerStatus(
     /** The key in {@link #settings} for {@link #quietMillis}. */
     public static final String QUIET_MILLIS = "quiet_millis";
 
+    /** The key in {@link #settings} for {@link #receiverLagSeconds}. */
+    private static final String RECEIVER_LAG = "receiver_lag";
+
     /** The key in {@link #settings} for what the receiver thread is doing, in the words of the process list. */
     public static final String RECEIVER_STATE = "receiver_state";
     /** The key in {@link #settings} for the seconds between two attempts of a receiver to connect. */
@@ -314,6 +317,15 @@ public record ServerStatus(
     /** The status without {@link #receiverProgress}: a stalled source still sends heartbeats and old events. */
     public ServerStatus withStalledSource() {
         return withSettings(Map.of(STALLED_SOURCE, "1"));
+    }
+
+    public ServerStatus withReceiverLag(long seconds) {
+        return withSettings(Map.of(RECEIVER_LAG, Long.toString(seconds)));
+    }
+
+    /** The part of {@link #lagSeconds} that is not the applier's; 0 if it is negligible or has not been measured. */
+    public long receiverLagSeconds() {
+        return NumberUtils.toLong(settings.get(RECEIVER_LAG));
     }
 
     public boolean hasStalledSource() {

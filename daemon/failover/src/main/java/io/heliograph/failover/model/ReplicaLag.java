@@ -1,5 +1,7 @@
 package io.heliograph.failover.model;
 
+import static io.heliograph.failover.db.OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS;
+
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.ServerStatus.BlockedWrites;
@@ -63,11 +65,20 @@ public final class ReplicaLag {
         if (appliedAt != null) {
             seconds = Math.min(seconds, probe.received().since(appliedAt).toSeconds());
         }
-        if (!lacking.isEmpty()) {
-            Moment end = Collections.min(List.of(probe.sent(), workingAt));
-            seconds = Math.max(seconds, end.since(lacking.element().at()).toSeconds());
-        }
-        return seconds == replica.lagSeconds() ? replica : replica.withLag((int) seconds);
+        Moment end = Collections.min(List.of(probe.sent(), workingAt));
+        seconds = Math.max(seconds, secondsBehind(has, end));
+        ServerStatus measured = seconds == replica.lagSeconds() ? replica : replica.withLag((int) seconds);
+        long receiverLag = seconds > NEGLIGIBLE_LAG_SECONDS ? secondsBehind(replica.retrieved(), end) : 0;
+        return receiverLag > NEGLIGIBLE_LAG_SECONDS ? measured.withReceiverLag(receiverLag) : measured;
+    }
+
+    /** For how long before {@code end} the master has had a transaction that is not in this set. */
+    private long secondsBehind(GtidSet has, Moment end) {
+        return lacking.stream()
+                .filter(each -> !has.contains(each.gtids().subtract(first.position())))
+                .findFirst()
+                .map(each -> end.since(each.at()).toSeconds())
+                .orElse(0L);
     }
 
     private void add(ServerStatus master, Moment at) {

@@ -450,15 +450,16 @@ public record Assessment(
         List<HostPort> remaining = replicas()
                 .filter(server -> !server.equals(candidate)
                         && at(server).server().isReplicating()
-                        && at(server).server().lagSeconds() <= Candidates.MAX_LAG_SECONDS
                         && !observations.missingAccounts().containsKey(server))
                 .toList();
         if (isAsynchronous()) {
-            return remaining.isEmpty()
+            return remaining.stream().allMatch(server -> at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS)
                     ? Optional.of(new Warning(ReadinessText.noReplicaAfterFailover(candidate)))
                     : Optional.empty();
         }
         long acks = remaining.stream()
+                // a replica sends its ACKs before it applies
+                .filter(server -> at(server).server().receiverLagSeconds() <= Candidates.MAX_LAG_SECONDS)
                 // expect no ACK from a replica that has lost a reachable master: it may not reach the next either
                 .filter(server -> at(server).isConnected() || !at(master()).isReachable())
                 .filter(server -> cluster.policy().isAutomatic()

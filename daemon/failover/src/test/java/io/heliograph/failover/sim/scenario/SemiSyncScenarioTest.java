@@ -282,6 +282,21 @@ class SemiSyncScenarioTest extends Scenario {
         expectNoWrites(10_000);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_replicas_lag_then_readiness_warns_of_committing_alone_only_if_one_receives_late(boolean isLinkSlow) {
+        start(Setup.semiSync(MYSQL, 3));
+        List.of(db2, last).forEach(replica -> replica.setApplierBlocked(true));
+        last.setReceiveLag(isLinkSlow ? 600_000 : 0);
+
+        sim.run(90_000);
+
+        List<String> warnings = ready().warningMessages();
+        assertThat(warnings).anyMatch(warning -> warning.contains("behind"));
+        assertThat(warnings.stream().anyMatch(warning -> warning.contains("it would commit alone")))
+                .isEqualTo(isLinkSlow);
+    }
+
     // ---- leaving
 
     @ParameterizedTest

@@ -61,9 +61,27 @@ public record MasterChange(
         return with(steps, loss, lossRevision, outcomeAtPromotionOrNull);
     }
 
-    /** Keeps the outcome, which an entry of the first format level derives from its timeline. */
-    MasterChange withoutTimeline() {
-        return with(List.of(), loss, lossRevision, outcomeAtPromotion());
+    /**
+     * Drops the timeline, and shortens the reason. Keeps the outcome, which an entry of the first format level derives
+     * from its timeline.
+     */
+    MasterChange abridged(int maxReason) {
+        String shortened = reason.codePointCount(0, reason.length()) <= maxReason
+                ? reason
+                : reason.substring(0, reason.offsetByCodePoints(0, maxReason - 3)) + "...";
+        return new MasterChange(
+                alias,
+                kind,
+                from,
+                to,
+                shortened,
+                revision,
+                decidedAt,
+                by,
+                List.of(),
+                loss,
+                lossRevision,
+                outcomeAtPromotion());
     }
 
     MasterChange with(MeasuredLoss measured, Revision recorded) {

@@ -16,6 +16,9 @@ final class OlderChanges {
 
     static final int PER_CLUSTER = 3;
 
+    /** In characters. Every cluster has room for its older changes from the start, so they must be small. */
+    static final int MAX_REASON = 160;
+
     private final Map<String, List<MasterChange>> byAlias = new ConcurrentHashMap<>();
 
     /** The sum of the hashes of all changes. Their revisions imply their order. */
@@ -40,7 +43,7 @@ final class OlderChanges {
         Stream<MasterChange> kept = before.stream().skip(before.size() < PER_CLUSTER ? 0 : 1);
         set(
                 change.alias(),
-                Stream.concat(kept, Stream.of(change.withoutTimeline())).toList());
+                Stream.concat(kept, Stream.of(change.abridged(MAX_REASON))).toList());
     }
 
     /** Returns whether that has changed an entry. */

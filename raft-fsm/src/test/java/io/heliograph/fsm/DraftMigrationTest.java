@@ -160,6 +160,19 @@ class DraftMigrationTest {
     }
 
     @Test
+    void when_a_node_restarts_during_a_migration_then_its_snapshot_keeps_the_mark_until_the_end() {
+        Machine machine = new Machine();
+        machine.done(new Command.RaiseLevel(Command.FinishMigration.LEVEL));
+        machine.machine.state().setMigrating(true);
+
+        machine.machine.restore(machine.machine.snapshot());
+
+        assertThat(machine.machine.state().isMigrating()).isTrue();
+        machine.done(new Command.FinishMigration());
+        assertThat(machine.machine.state().isMigrating()).isFalse();
+    }
+
+    @Test
     void when_all_servers_could_send_acks_then_the_choice_stays_open() throws IOException {
         ReplicatedState state = logs("settings").get(0).migrate(2, 2).state();
 

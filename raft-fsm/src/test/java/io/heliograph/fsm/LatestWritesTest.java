@@ -93,6 +93,15 @@ class LatestWritesTest {
     }
 
     @Test
+    void when_a_snapshot_has_a_dropped_stamp_then_every_earlier_write_is_rejected() {
+        machine.machine.state().latestWrites().restore(List.of(), 50);
+        machine.machine.restore(machine.machine.snapshot());
+
+        assertThat(machine.apply(master(49, "orders", 2))).isEqualTo(new Refused.Superseded());
+        assertThat(machine.done(master(50, "orders", 2)).changed()).isTrue();
+    }
+
+    @Test
     void when_a_publish_is_in_a_batch_then_it_needs_format_level_2() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Command.Batch(List.of(publish("orders", "db2:3306"))));

@@ -11,13 +11,24 @@ import org.junit.jupiter.api.Test;
 
 class OlderChangesTest {
 
+    /** Takes two chars in Java, which a shortened reason must not separate. */
+    private static final String WRENCH = Character.toString(0x1F527);
+
     private final Machine m = new Machine();
 
     /** Changes the master of orders five times, and then fills the history with changes of another cluster. */
     private void displaceChangesOfOrders(int level) {
         m.done(new Command.RaiseLevel(level));
         for (int i = 1; i <= 6; i++) {
-            m.register("orders", "db" + i + ":3306");
+            m.done(new Command.SetMaster(
+                    "orders",
+                    Machine.PREFIX,
+                    Machine.master("db" + i + ":3306"),
+                    null,
+                    true,
+                    WRENCH.repeat(155 + i),
+                    1234,
+                    0));
         }
         for (int i = 0; i <= MasterHistory.CAPACITY; i++) {
             m.register("busy", "other" + i % 2 + ":3306");
@@ -36,6 +47,9 @@ class OlderChangesTest {
         restored.machine.restore(m.machine.snapshot());
 
         assertThat(changesOf("orders")).extracting(change -> change.to().host()).containsExactly("db4", "db5", "db6");
+        assertThat(changesOf("orders"))
+                .extracting(MasterChange::reason)
+                .containsExactly(WRENCH.repeat(159), WRENCH.repeat(160), WRENCH.repeat(157) + "...");
         assertThat(restored.machine.state().history().of("orders")).isEqualTo(changesOf("orders"));
         assertThat(restored.machine.digest()).isEqualTo(m.machine.digest());
     }

@@ -3,13 +3,18 @@ package io.heliograph.fsm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Message;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.KnownServer;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Rebuild;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
+import io.heliograph.format.CommandsProto;
+import io.heliograph.format.SnapshotProto;
 import io.heliograph.kv.Limits;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -44,6 +49,9 @@ class RecordedLogsTest {
     /** The command types, events and completed operations that the replayed logs have had. */
     private final Set<Enum<?>> covered = new HashSet<>();
 
+    /** The full names of the fields and enum values in their commands and snapshots. */
+    private final Set<String> usedNames = new HashSet<>();
+
     static List<Path> files() throws IOException {
         try (Stream<Path> files = Files.list(LOGS)) {
             return files.sorted().toList();
@@ -57,7 +65,7 @@ class RecordedLogsTest {
     }
 
     @Test
-    void when_all_logs_are_replayed_then_they_cover_every_command_and_a_whole_failover_and_rebuild()
+    void when_all_logs_are_replayed_then_they_cover_every_command_and_new_field_and_a_whole_failover_and_rebuild()
             throws IOException {
         for (Path file : files()) {
             replay(file);
@@ -68,6 +76,10 @@ class RecordedLogsTest {
                 .contains(Command.Type.values())
                 .contains(Step.Event.values())
                 .contains(Reparent.Kind.SWITCHOVER, Reparent.Kind.AUTOMATIC_FAILOVER, Rebuild.Phase.COMPLETED);
+        assertThat(FormatLevel.SUPPORTED.introducedAt().keySet())
+                .as("Record a log with what is missing; see docs/design/development.md#change-a-format")
+                .filteredOn(name -> !name.startsWith("heliograph.log.Refused.")) // results are not stored
+                .isSubsetOf(usedNames);
     }
 
     /** These decide what a command does, or whether it is decoded, but a small log reaches none of them. */
@@ -78,6 +90,9 @@ class RecordedLogsTest {
                         Map.entry(DesiredState.MAX_DELETIONS, 10_000),
                         Map.entry(MasterHistory.CAPACITY, 1_000),
                         Map.entry(MasterHistory.MAX_TIMELINE_CHARS, 1_000_000),
+                        Map.entry(OlderChanges.PER_CLUSTER, 3),
+                        Map.entry(OlderChanges.MAX_REASON, 160),
+                        Map.entry(LatestWrites.CAPACITY, 10_000),
                         Map.entry(Reparent.MAX_STEPS, 100),
                         Map.entry(Monitoring.MAX_SERVERS, 50),
                         Map.entry(KnownServer.MAX_GTID_SET_LENGTH, 4_000),
@@ -127,15 +142,17 @@ class RecordedLogsTest {
         }
     }
 
-    private void replay(StateMachine machine, String action, String digest, byte[] bytes) {
+    private void replay(StateMachine machine, String action, String digest, byte[] bytes) throws IOException {
         if (action.equals("apply")) {
             Command command = CommandCodec.decode(bytes);
             machine.apply(Long.parseLong(digest.split(":")[0]), bytes);
             assertThat(machine.digest()).as("the digest after %s", command).isEqualTo(digest);
             covered.add(command.type());
+            noteNames(CommandsProto.Command.parseFrom(bytes));
             covered.add(command.unwrapped().type());
         } else {
             machine.restore(bytes);
+            noteNames(SnapshotProto.Snapshot.parseFrom(SnapshotCodec.messageOf(bytes)));
             assertThat(machine.digest())
                     .as("the digest of the recorded snapshot")
                     .isEqualTo(digest);
@@ -145,6 +162,19 @@ class RecordedLogsTest {
                     .isEqualTo(digest);
         }
         machine.state().clusters().all().forEach(this::noteCoverage);
+    }
+
+    private void noteNames(Object value) {
+        switch (value) {
+            case Message message ->
+                message.getAllFields().forEach((field, content) -> {
+                    usedNames.add(field.getFullName());
+                    noteNames(content);
+                });
+            case List<?> items -> items.forEach(this::noteNames);
+            case EnumValueDescriptor constant -> usedNames.add(constant.getFullName());
+            default -> {}
+        }
     }
 
     private void noteCoverage(RegisteredCluster cluster) {

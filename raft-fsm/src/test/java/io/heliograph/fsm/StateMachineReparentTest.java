@@ -73,6 +73,17 @@ class StateMachineReparentTest {
                 "alice", new BeginReparent("orders", cluster().revision().value(), reparent, 5)));
     }
 
+    @Test
+    void when_the_candidate_was_chosen_in_a_data_centre_then_the_next_leader_knows_that() {
+        m.done(new Command.RaiseLevel(Command.MaintainDataCentre.LEVEL));
+        Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Fact.CHOSEN_IN_DATA_CENTRE);
+        m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
+
+        m.machine.restore(m.machine.snapshot());
+
+        assertThat(reparent().has(Reparent.Fact.CHOSEN_IN_DATA_CENTRE)).isTrue();
+    }
+
     private boolean promote(long reparent, String master) {
         return m.done(promotion(reparent, master, false)).changed();
     }

@@ -22,8 +22,8 @@ public final class LogRecorder {
 
     private static final String FILE = System.getProperty("heliograph.record-logs", "");
 
-    /** Keeps the files small. The tests with longer logs mostly fill a bounded list. */
-    private static final int MAX_CHARACTERS = 40_000;
+    /** Keeps the files small. The tests with longer logs mostly fill a bounded list; the property admits those. */
+    private static final int MAX_CHARACTERS = Integer.getInteger("heliograph.record-characters", 40_000);
 
     private static final List<LogRecorder> ALL = new CopyOnWriteArrayList<>();
 

@@ -10,11 +10,13 @@ import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;
 import io.heliograph.failover.explain.Advice;
+import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Blocker.Kind;
 import io.heliograph.failover.model.ProbeResult;
@@ -29,6 +31,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -143,6 +146,22 @@ class ReparentPlannerTest {
         one.latencyMillis = 250;
         two.latencyMillis = 250;
         assertThat(switchover(two).problems()).isEmpty();
+    }
+
+    @Test
+    void when_the_operator_names_only_a_data_centre_then_the_timeline_does_not_say_that_they_chose_the_server() {
+        node.log
+                .append(CommandCodec.encode(new Command.RaiseLevel(Command.MaintainDataCentre.LEVEL)), SOON)
+                .join();
+        one.down();
+        Request request = Request.failover(null, false, "test");
+
+        assertPromotes(node.preflights.planner().plan(cluster(), request, Set.of(), List.of(three.address())), three);
+
+        assertThat(Objects.requireNonNull(cluster().reparentOrNull()).timeline())
+                .filteredOn(step -> step.type() == Step.Type.CANDIDATE_CHOSEN)
+                .extracting(Step::text)
+                .containsExactly(three.address() + ": " + TimelineText.BEST_IN_DATA_CENTRE);
     }
 
     @Test

@@ -7,6 +7,10 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.testing.Patience;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +33,7 @@ class FullHeapIT {
 
             assertThat(add(node, "another")).isEqualTo(507);
             assertThat(added).isGreaterThan(2_000);
+            replaceEveryMaster(node, added);
             node.post("/v1/snapshots", Map.of()).orThrow();
             node.kill9();
             node.start();
@@ -38,6 +43,22 @@ class FullHeapIT {
             node.put("/v1/clusters/cluster-0/master?wait=all&timeout=20s", Map.of("master", "127.0.0.22:3306"))
                     .orThrow();
             assertThat(add(node, "another")).isEqualTo(507);
+        }
+    }
+
+    /** Leaves each cluster with as many older changes as it keeps, with the longest reasons. */
+    private static void replaceEveryMaster(HeliographNode node, int clusters) {
+        for (int port = 1; port <= 4; port++) {
+            Map<String, String> change = Map.of("master", "127.0.0.23:" + port, "reason", "x".repeat(1_000));
+            try (ExecutorService callers = Executors.newFixedThreadPool(16)) {
+                IntStream.range(0, clusters)
+                        .mapToObj(i -> CompletableFuture.runAsync(
+                                () -> node.put("/v1/clusters/cluster-" + i + "/master", change)
+                                        .orThrow(),
+                                callers))
+                        .toList()
+                        .forEach(CompletableFuture::join);
+            }
         }
     }
 

@@ -28,7 +28,10 @@ record Capacity(long heapBytes) {
 
     private static final long CHARACTER = 20;
     private static final long WRITE_SET = 2 << 10;
-    private static final long CLUSTER = 4 << 10;
+
+    /** Includes the older changes of master that each cluster keeps. They come later, and cannot be refused. */
+    private static final long CLUSTER = 6 << 10;
+
     private static final long MONITORED_SERVER = 48 << 10;
 
     /** A cluster that has no keys yet. Its first master cannot be refused, so their space is counted in advance. */

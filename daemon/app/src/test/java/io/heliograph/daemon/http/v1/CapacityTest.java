@@ -39,7 +39,7 @@ class CapacityTest {
             }
         }
 
-        assertThat(added).isBetween(100, 512);
+        assertThat(added).isBetween(80, 512);
     }
 
     @Test

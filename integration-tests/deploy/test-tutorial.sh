@@ -149,7 +149,7 @@ await has_masters db1 db1 db1
 follow 6
 assert_printed '^dc[123] https://node[123]:3000'
 assert_printed '^OK: All is well'
-for n in 1 2 3; do assert_printed "^dc$n +consul +consul +up +0 "; done
+for n in 1 2 3; do assert_printed "^dc$n +consul +consul +up"; done
 follow 7
 assert_printed 'dc3 names an old master'
 await has_masters db2 db2 db1

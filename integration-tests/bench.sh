@@ -11,6 +11,7 @@
 #                      "dark" for 300 clusters that lose the leader's data centre with a third of the masters,
 #                      "evacuation" for the manual's loop with 100 clusters, twice, "discovery" for its share of the
 #                      CPU time with 1,000 clusters, which fails above 5 %,
+#                      "interfaces" for commands, requests and views of the page, with 10, N and M clusters,
 #                      "work" for the round trips, logins and log entries of single operations, "capacity" for
 #                      false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
 #                      "etcd" and "kubernetes" for these stores; default: the first three. Two parts use nodes from
@@ -27,7 +28,7 @@
 # Prints a Markdown table to standard output, also after a timeout, and progress to standard error. The exit code is 1
 # if a part has failed with the current build, and 2 if the benchmark cannot start. The nodes get HELIOGRAPH_JAVA_OPTS.
 # Needs a JDK 25 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
-# given. The part "hook" also needs MariaDB and curl.
+# given. The part "hook" also needs MariaDB and curl, and "interfaces" Chromium.
 set -uo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -67,8 +68,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6}(,[0-9]{1,6})?$ ]] || fail "--clusters must be a number, or two separated by a comma, not '$clusters'"
 [[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|hook|bulk|detected|monitoring|failovers|dark|evacuation|discovery|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, hook, bulk, detected, monitoring, failovers, dark, evacuation, discovery, work, capacity, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|hook|bulk|detected|monitoring|failovers|dark|evacuation|discovery|interfaces|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, hook, bulk, detected, monitoring, failovers, dark, evacuation, discovery, interfaces, work, capacity, growth, etcd or kubernetes, not '$parts'"
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 [ -z "$former" ] || require_commit "$former"

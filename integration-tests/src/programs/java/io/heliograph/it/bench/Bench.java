@@ -141,6 +141,14 @@ public final class Bench implements AutoCloseable {
                                     report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
                 case "evacuation" -> runs.put(part, () -> measureEvacuation(report, Math.min(most, 100)));
                 case "discovery" -> runs.put(part, () -> DiscoveryBench.measure(report, Math.min(most, MASS)));
+                case "interfaces" ->
+                    runs.put(
+                            part,
+                            () -> InterfacesBench.measure(
+                                    report,
+                                    IntStream.concat(IntStream.of(10), IntStream.of(counts))
+                                            .distinct()
+                                            .toArray()));
                 case "capacity" -> runs.put(part, () -> measureCapacity(report, most));
                 case "etcd" -> runs.put(part, () -> measureEtcd(report, counts[0], publishes));
                 case "kubernetes" -> runs.put(part, () -> measureKubernetes(report, counts[0], publishes));
@@ -291,7 +299,7 @@ public final class Bench implements AutoCloseable {
         running.forEach(CompletableFuture::join);
     }
 
-    private static void awaitDelivered(Collection<HeliographNode> nodes) {
+    static void awaitDelivered(Collection<HeliographNode> nodes) {
         Awaitility.await()
                 .atMost(TIMEOUT)
                 .pollInterval(POLL)

@@ -45,7 +45,7 @@ final class DiscoveryBench {
     }
 
     /** The leader records each new server once, which can take minutes while the nodes are overloaded. */
-    private static void awaitRest(HeliographNode leader) {
+    static void awaitRest(HeliographNode leader) {
         AtomicLong last = new AtomicLong();
         Awaitility.await("a healthy fleet and an idle log")
                 .atMost(Bench.TIMEOUT)

@@ -176,6 +176,7 @@ final class FakeServerHost {
     private final class Session extends SimpleChannelInboundHandler<ByteBuf> {
         private static final int HEADER_BYTES = 4;
         private static final int COM_QUERY = 3;
+        private static final int ALL_CAPABILITIES_BUT_TLS = 0xF7FF;
 
         private final int cluster;
         private final FakeServer server;
@@ -202,7 +203,10 @@ final class FakeServerHost {
             packet(out, greeting -> {
                 greeting.writeByte(10).writeCharSequence("8.4.0\0", ISO_8859_1);
                 greeting.writeIntLE(1).writeCharSequence("12345678\0", ISO_8859_1);
-                greeting.writeShortLE(0xFFFF).writeByte(45).writeShortLE(2).writeShortLE(0x0008);
+                greeting.writeShortLE(ALL_CAPABILITIES_BUT_TLS)
+                        .writeByte(45)
+                        .writeShortLE(2)
+                        .writeShortLE(0x0008);
                 greeting.writeByte(21)
                         .writeZero(10)
                         .writeCharSequence("123456789012\0mysql_native_password\0", ISO_8859_1);

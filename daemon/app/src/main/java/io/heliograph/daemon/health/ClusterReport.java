@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +83,11 @@ public record ClusterReport(
 
     /** The worst first. A warning that follows from the fault of a server is a consequence of that fault. */
     public List<Problem> problems() {
-        List<Problem> remaining = conditions().stream()
+        List<ActiveCondition> conditions = conditions();
+        if (conditions.isEmpty()) {
+            return List.of();
+        }
+        List<Problem> remaining = conditions.stream()
                 .map(each -> new Problem(Subject.cluster(alias), each))
                 .collect(Collectors.toCollection(ArrayList::new));
         List<Problem> problems = new ArrayList<>();
@@ -140,8 +143,22 @@ public record ClusterReport(
         return all;
     }
 
-    Stream<NamedMaster> oldMasters() {
-        return named.stream().filter(each -> each.state() == NamedMaster.State.OLD);
+    /** Whether any data centre is in this state. */
+    public boolean names(NamedMaster.State state) {
+        for (NamedMaster each : named) {
+            if (each.state() == state) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    List<NamedMaster> oldMasters() {
+        return names(NamedMaster.State.OLD)
+                ? named.stream()
+                        .filter(each -> each.state() == NamedMaster.State.OLD)
+                        .toList()
+                : List.of();
     }
 
     private ActiveCondition conditionOf(Tenure.RejectedPublish publish) {
@@ -163,7 +180,8 @@ public record ClusterReport(
     }
 
     public Severity severity() {
-        return Problem.worstOf(problems().stream());
+        List<Problem> problems = problems();
+        return problems.isEmpty() ? Severity.OK : Problem.worstOf(problems.stream());
     }
 
     public Badge health() {

@@ -144,12 +144,19 @@ final class NamedMasters {
     /** One for each data centre, sorted by its name. */
     List<NamedMaster> of(RegisteredCluster cluster, ReplicatedState state) {
         List<NamedMaster> named = new ArrayList<>();
-        writers.forEach((dataCentre, stores) -> named.add(stores.values().stream()
-                .map(ofStore -> combine(ofStore.stream()
-                        .map(writer -> new Comparison(dataCentre, writer, cluster, state).result())
-                        .toList()))
-                .max(BEST_FIRST)
-                .orElseThrow()));
+        boolean isBlank = state.isBlank(cluster);
+        // loops, because each status calls this for every cluster, and streams would take most of its time
+        writers.forEach((dataCentre, stores) -> {
+            List<NamedMaster> ofStores = new ArrayList<>();
+            for (List<Writer> ofStore : stores.values()) {
+                List<NamedMaster> ofWriters = new ArrayList<>();
+                for (Writer writer : ofStore) {
+                    ofWriters.add(new Comparison(dataCentre, writer, cluster, state).result(isBlank));
+                }
+                ofStores.add(combine(ofWriters));
+            }
+            named.add(Collections.max(ofStores, BEST_FIRST));
+        });
         return named;
     }
 
@@ -169,10 +176,12 @@ final class NamedMasters {
 
     /** What one writer has read from the store outweighs what another one has written. */
     private static NamedMaster combine(List<NamedMaster> ofWriters) {
-        return ofWriters.stream()
-                .filter(each -> each.evidence() == Evidence.READ)
-                .findFirst()
-                .orElseGet(() -> Collections.min(ofWriters, BEST_FIRST));
+        for (NamedMaster each : ofWriters) {
+            if (each.evidence() == Evidence.READ) {
+                return each;
+            }
+        }
+        return Collections.min(ofWriters, BEST_FIRST);
     }
 
     /** Compares one writer's view of one cluster with the log. */
@@ -202,7 +211,8 @@ final class NamedMasters {
             this.progress = pending == null ? null : pending.progress();
         }
 
-        NamedMaster result() {
+        /** @param isBlank see {@link ReplicatedState#isBlank} */
+        NamedMaster result(boolean isBlank) {
             MemberStatus.Store status = writer.status;
             HostPort master = cluster.master().address();
             Tenure.FormerMaster former = cluster.formerMaster();
@@ -210,7 +220,7 @@ final class NamedMasters {
             Evidence evidenceOfHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
             boolean isEmpty = (status != null && status.blanked())
                     || progress == Progress.UNPUBLISHABLE
-                    || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
+                    || (isBlank && !cluster.revision().isNewerThan(held));
 
             boolean isAhead = !cutoff.isCurrent && held.isNewerThan(state.lastRevision());
             // the record of a store predates the restore, and no write has checked it since

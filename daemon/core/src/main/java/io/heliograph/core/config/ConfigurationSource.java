@@ -148,6 +148,11 @@ public final class ConfigurationSource {
         return defaults;
     }
 
+    /** Whether the environment can override any key. */
+    boolean hasVariables() {
+        return !environment.isEmpty() || !defaults.isEmpty();
+    }
+
     /** The value of an environment variable; marks the variable as used. */
     Optional<String> variable(String name) {
         usedVariables.add(name);

@@ -114,6 +114,9 @@ public final class Section {
     }
 
     private Optional<Variable> variableOf(String key) {
+        if (!source.hasVariables()) {
+            return Optional.empty(); // a clusters file can have 100,000 keys, whose names need not be converted
+        }
         String name = variable(at(key));
         return source.variable(name)
                 .map(value -> new Variable(name, value))

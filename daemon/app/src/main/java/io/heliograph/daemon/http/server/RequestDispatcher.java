@@ -5,6 +5,7 @@ import io.heliograph.core.auth.AuthenticatedCaller;
 import io.heliograph.core.auth.Caller;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
 import java.net.URLDecoder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -397,7 +398,13 @@ public final class RequestDispatcher extends Handler.Abstract {
             respond(request, response, callback, problem(request, e), false);
             return;
         }
-        Optional<Runnable> release = largeResponses.reserve(first.length + BodyParts.heldBytes(parts), changesState);
+        boolean compresses = parts.hasNext()
+                && sent.contentType().startsWith("application/json")
+                && request.getHeaders()
+                        .getQualityCSV(HttpHeader.ACCEPT_ENCODING)
+                        .contains("gzip");
+        Optional<Runnable> release = largeResponses.reserve(
+                first.length + BodyParts.heldBytes(parts) + (compresses ? GzipEncoder.HELD_BYTES : 0), changesState);
         if (release.isEmpty()) {
             respond(request, response, callback, LargeResponseLimiter.busy().response(), false);
             return;
@@ -408,23 +415,35 @@ public final class RequestDispatcher extends Handler.Abstract {
         if (!parts.hasNext()) {
             response.getHeaders().put(HttpHeader.CONTENT_LENGTH, first.length);
         }
-        sendParts(request, first, parts, response, Callback.from(release.get(), callback));
+        Callback done = Callback.from(release.get(), callback);
+        GzipEncoder gzip = compresses ? new GzipEncoder() : null;
+        if (gzip != null) {
+            response.getHeaders().put(HttpHeader.CONTENT_ENCODING, "gzip");
+            done = Callback.from(gzip::close, done);
+        }
+        sendParts(request, first, parts, gzip, response, done);
     }
 
     /** Creates each part after the previous one has been sent. */
     private void sendParts(
-            Request request, byte[] first, Iterator<byte[]> parts, Response response, Callback callback) {
+            Request request,
+            byte[] first,
+            Iterator<byte[]> parts,
+            @Nullable GzipEncoder gzip,
+            Response response,
+            Callback callback) {
         new IteratingNestedCallback(callback) {
             private boolean isFirst = true;
 
             @Override
-            protected Action process() {
+            protected Action process() throws IOException {
                 if (!isFirst && !parts.hasNext()) {
                     return Action.SUCCEEDED;
                 }
                 Connection connection = request.getConnectionMetaData().getConnection();
                 slowClients.handling(connection);
-                byte[] part = isFirst ? first : parts.next();
+                byte[] plain = isFirst ? first : parts.next();
+                byte[] part = gzip == null ? plain : gzip.encode(plain, !parts.hasNext());
                 isFirst = false;
                 slowClients.sending(connection, part.length);
                 response.write(!parts.hasNext(), ByteBuffer.wrap(part), this);

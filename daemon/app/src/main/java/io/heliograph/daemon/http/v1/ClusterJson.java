@@ -110,10 +110,19 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
     record AfterWrite(Cluster cluster) {}
 
     Cluster of(RegisteredCluster cluster, @Nullable OperationJson lastOperation) {
-        return of(cluster, lastOperation, false);
+        return of(cluster, lastOperation, false, node.age());
     }
 
-    private Cluster of(RegisteredCluster cluster, @Nullable OperationJson lastOperation, boolean assessesAgain) {
+    /** As an item of a list, all of whose items have the same age. */
+    Cluster listed(RegisteredCluster cluster, LocalNode.Age age) {
+        return of(cluster, null, false, age);
+    }
+
+    private Cluster of(
+            RegisteredCluster cluster,
+            @Nullable OperationJson lastOperation,
+            boolean assessesAgain,
+            LocalNode.Age age) {
         ClusterReport report = collector.report(cluster);
         ClusterStatus status = Objects.requireNonNullElse(report.status(), ClusterStatus.INITIAL);
         Monitored monitored = cluster.monitoring().isEmpty()
@@ -135,7 +144,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 monitored != null || report.severity() != Severity.OK ? report.severity() : null,
                 ProblemJson.listOf(report),
                 monitored,
-                node.age(),
+                age,
                 node.state()
                         .desired()
                         .get(cluster.head())
@@ -210,7 +219,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
         return node.state()
                 .clusters()
                 .get(alias)
-                .map(cluster -> written.withFields(new AfterWrite(of(cluster, null, true))))
+                .map(cluster -> written.withFields(new AfterWrite(of(cluster, null, true, node.age()))))
                 .orElse(written);
     }
 

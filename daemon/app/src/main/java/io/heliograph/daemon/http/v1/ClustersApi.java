@@ -54,12 +54,12 @@ public record ClustersApi(
     }
 
     private ApiResponse list(ApiRequest request) {
+        LocalNode.Age age = node.age();
         Stream<WaitingCluster> waiting =
                 request.query("waiting").orElse("false").equals("true")
-                        ? node.state().clusters().waiting().stream()
-                                .map(alias -> new WaitingCluster(alias, true, node.age()))
+                        ? node.state().clusters().waiting().stream().map(alias -> new WaitingCluster(alias, true, age))
                         : Stream.of();
-        return ApiResponse.list(Stream.concat(clusters(request).map(cluster -> json.of(cluster, null)), waiting));
+        return ApiResponse.list(Stream.concat(clusters(request).map(cluster -> json.listed(cluster, age)), waiting));
     }
 
     private ApiResponse get(ApiRequest request) {

@@ -76,14 +76,15 @@ public final class EntriesApi {
     }
 
     private ApiResponse desiredEntries(String prefix) {
+        LocalNode.Age age = node.age();
         return ApiResponse.list(node.state().desired().below(prefix).stream()
                 .flatMap(set -> set.entries().stream()
                         .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
-                        .map(entry -> desired(entry, set))));
+                        .map(entry -> desired(entry, set, age))));
     }
 
-    private RevisedEntry desired(Entry entry, WriteSet set) {
-        return new RevisedEntry(entry.key(), entry.value(), set.revision().value(), node.age());
+    private static RevisedEntry desired(Entry entry, WriteSet set, LocalNode.Age age) {
+        return new RevisedEntry(entry.key(), entry.value(), set.revision().value(), age);
     }
 
     /** Other applications use the same store. Only an administrator sees their keys. */
@@ -124,7 +125,7 @@ public final class EntriesApi {
                 .flatMap(set -> set.entries().stream()
                         .filter(entry -> entry.key().equals(key))
                         .findFirst()
-                        .map(entry -> desired(entry, set)))
+                        .map(entry -> desired(entry, set, node.age())))
                 .map(body -> ApiResponse.ok(body))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.UNKNOWN_KEY, "there is no key '" + key + "'"));
     }

@@ -47,7 +47,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
     private static final int DEFAULT_ROWS = 100;
     private static final int MAX_PROBLEMS = 5;
     private static final Comparator<Ranked> STALE_FIRST = Comparator.comparing(
-                    (Ranked each) -> each.has(NamedMaster.State.OLD))
+                    (Ranked each) -> each.report().names(NamedMaster.State.OLD))
             .thenComparing(Ranked::severity)
             .thenComparing(Ranked::hasProblem)
             .reversed()
@@ -121,13 +121,10 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
     }
 
     private record Ranked(RegisteredCluster cluster, ClusterReport report, Severity severity) {
-        boolean has(NamedMaster.State state) {
-            return report.named().stream().anyMatch(each -> each.state() == state);
-        }
 
         /** Missing keys are listed as a problem of their store. */
         boolean hasProblem() {
-            return severity != Severity.OK || has(NamedMaster.State.NONE);
+            return severity != Severity.OK || report.names(NamedMaster.State.NONE);
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.core.auth.Authenticator;
@@ -16,6 +17,7 @@ import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -35,9 +37,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("ci")
 class ApiServerTest {
@@ -285,6 +291,30 @@ class ApiServerTest {
                 each.close();
             }
             await().atMost(Patience.seconds(10)).until(() -> client.get("/list").status() == 200);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'br, gzip', true", "gzip;q=0, false", "identity, false"})
+    void when_a_client_accepts_gzip_then_a_long_list_is_compressed(String accepted, boolean isCompressed)
+            throws Exception {
+        int port = FreePorts.next();
+        List<String> items =
+                IntStream.range(0, 20_000).mapToObj(i -> "cl\u00fcster" + i).toList();
+        try (ApiServer server = withShortTimeouts(port);
+                HttpClient client = HttpClient.newHttpClient()) {
+            server.serve(new Router().add("GET", "/list", _ -> ApiResponse.ok(Json.list(items, TextNode::valueOf))));
+
+            HttpResponse<InputStream> response = client.send(
+                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/list"))
+                            .header("Accept-Encoding", accepted)
+                            .build(),
+                    HttpResponse.BodyHandlers.ofInputStream());
+
+            assertThat(response.headers().firstValue("Content-Encoding").isPresent())
+                    .isEqualTo(isCompressed);
+            InputStream body = isCompressed ? new GZIPInputStream(response.body()) : response.body();
+            assertThat(new ObjectMapper().readValue(body, String[].class)).containsExactlyElementsOf(items);
         }
     }
 

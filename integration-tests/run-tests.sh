@@ -279,13 +279,14 @@ build_step() {
 }
 
 compile() {
-  local profile=(-P '!lint')
+  local profile=(-P '!lint') jvm=
   if [ "$lint" = yes ]; then
     # The compiler uses one core, so the format check runs beside it.
     lane maven format -Denforcer.skip validate
     profile=(-Dspotless.check.skip "-Dlint.exempt=$(paste -sd '|' "$root/.ci/lint-exempt")")
+    jvm=-XX:TieredStopAtLevel=4 # the linters run for long enough to gain from the optimizing compiler
   fi
-  build_step compile "${profile[@]}" -DskipTests test
+  MAVEN_OPTS="$jvm ${MAVEN_OPTS:-}" build_step compile "${profile[@]}" -DskipTests test
   await_lanes
   [ "$maven_failed" = no ] || abort "the format check failed"
 }

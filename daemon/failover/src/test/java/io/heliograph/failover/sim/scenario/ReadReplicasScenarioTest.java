@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The published list of replicas, and the health check for reads. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class ReadReplicasScenarioTest extends Scenario {
 
@@ -161,7 +161,6 @@ class ReadReplicasScenarioTest extends Scenario {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ",kill",

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group that was restored from a snapshot publishes a withdrawn master only if the operator has confirmed it. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class RestoreScenarioTest extends Scenario {
 

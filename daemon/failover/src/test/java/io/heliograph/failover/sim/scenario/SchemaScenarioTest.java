@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers whose GTID sets are equal, although their schemas or tables are not. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class SchemaScenarioTest extends Scenario {
     private static final Tables.Engine MYISAM = new Tables.Engine("MyISAM", List.of("shop.rates"), 1);

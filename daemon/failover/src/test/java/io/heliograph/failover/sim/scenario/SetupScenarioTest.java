@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Enabling automatic failover on servers that have their default settings. The operator commits the policy, and the
  * leader does the rest.
  */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class SetupScenarioTest extends Scenario {
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The status hides no fault, and offers only commands that would be accepted. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class StatusScenarioTest extends Scenario {
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the nodes show while the leader changes distant servers. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class TransitionScenarioTest extends Scenario {
 

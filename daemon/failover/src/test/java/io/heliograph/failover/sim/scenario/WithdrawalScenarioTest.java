@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the readers of a store see while a failover has withdrawn the old master. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class WithdrawalScenarioTest extends Scenario {
 

@@ -299,6 +299,7 @@ final class ClusterController {
      */
     private boolean expectsFailover(RegisteredCluster cluster) {
         return cluster.policy().isAutomatic()
+                && context.state().pausedUntil(cluster) <= context.now().millis()
                 && mayQueueFailover(cluster)
                 && observer.detector(cluster).hasJustDied(cluster)
                 && probes.areFewUnstable();
@@ -461,6 +462,11 @@ final class ClusterController {
                         reads.value(),
                         probed.get(cluster.master().address()))
                 .withSecondAddresses(probed.secondAddresses());
+        observer.detector(cluster)
+                .localEvidence()
+                .cancelledCommits()
+                .observeFirstRead(
+                        cluster, reads.with(view.get(cluster.master().address()).server()));
         recordLoss(cluster, view, probed);
         Optional<Reparent> failover = dueFailover(cluster, Replicas.withSilence(view, probed));
         if (failover.isPresent()) {

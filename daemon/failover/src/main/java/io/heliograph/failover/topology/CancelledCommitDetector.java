@@ -50,6 +50,16 @@ public final class CancelledCommitDetector {
         }
     }
 
+    /**
+     * Call for each locked read of the master. The read that precedes the protection then gives a baseline, even if the
+     * master fails before its next probe. Later reads are ignored, because they can overtake a probe.
+     */
+    public void observeFirstRead(RegisteredCluster cluster, Sample<ServerStatus> read) {
+        if (last == null && read.value().isWritable()) {
+            observe(cluster, read);
+        }
+    }
+
     /** Whether the log allows the leader to turn semi-sync off, or to kill the clients whose commits wait. */
     private static boolean mayLeaderRelease(RegisteredCluster cluster) {
         return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE

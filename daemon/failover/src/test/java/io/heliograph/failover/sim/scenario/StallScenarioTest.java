@@ -79,6 +79,19 @@ class StallScenarioTest extends Scenario {
         assertThat(db2.locksTaken()).isEqualTo(before + 1);
     }
 
+    @Test
+    void when_the_master_dies_during_a_pause_then_the_leader_takes_no_lock() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.operator.pause(null, HOUR);
+        sim.run(2_000);
+        long before = db2.locksTaken();
+
+        db1.kill();
+        expectNoFailover(5_000);
+
+        assertThat(db2.locksTaken()).isEqualTo(before);
+    }
+
     private Runnable cutNodesFromMaster() {
         return sim.network.cut(sim.nodes.stream().map(Network::host).toList(), List.of(Network.host(db1)));
     }

@@ -86,12 +86,16 @@ final class ClusterShowCommand extends ClientCommand {
         List<String> eligible = new ArrayList<>();
         List<String> blocked = new ArrayList<>();
         for (JsonNode server : topology.path("servers")) {
-            if (server.path("eligible").asBoolean()) {
-                eligible.add(server.path("server").asText());
-            }
+            String address = server.path("server").asText();
             String blocker = suffix(" ", server.path("blocker"));
+            // a failover promotes a lagging replica if it has no other
+            boolean isLastResort =
+                    address.equals(topology.at("/readiness/candidate").asText());
+            if (server.path("eligible").asBoolean() || isLastResort) {
+                eligible.add(address);
+            }
             if (!blocker.isEmpty()) {
-                blocked.add("not a candidate: " + server.path("server").asText() + blocker);
+                blocked.add((isLastResort ? "last resort: " : "not a candidate: ") + address + blocker);
             }
         }
         printLine("candidates: " + (eligible.isEmpty() ? "none" : String.join(", ", eligible)));

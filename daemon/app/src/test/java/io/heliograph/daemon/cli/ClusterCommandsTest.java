@@ -152,6 +152,20 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void when_a_failover_would_promote_a_lagging_replica_then_it_is_shown_as_a_candidate() {
+        server.respond(200, json("""
+                {'master':'db1:1','readiness':{'automatic':true,'ready':true,'candidate':'db2:1'},%s,
+                 'servers':[{'server':'db2:1','eligible':false,'blocker':'is 71 s behind'},
+                  {'server':'db3:1','eligible':false,'blocker':'is 72 s behind'}]}""".formatted(MONITORING)));
+
+        assertThat(run("cluster show a").out().lines())
+                .containsSequence(
+                        "candidates: db2:1",
+                        "last resort: db2:1 is 71 s behind",
+                        "not a candidate: db3:1 is 72 s behind");
+    }
+
+    @Test
     void when_a_monitored_cluster_is_shown_then_it_has_settings_candidates_and_probes() {
         server.respond(200, json("""
                 {'master':'db1:1','message':'healthy',

@@ -48,7 +48,7 @@ class FullHeapIT {
 
     /** Leaves each cluster with as many older changes as it keeps, with the longest reasons. */
     private static void replaceEveryMaster(HeliographNode node, int clusters) {
-        for (int port = 1; port <= 4; port++) {
+        for (int port = 3307; port <= 3310; port++) {
             Map<String, String> change = Map.of("master", "127.0.0.23:" + port, "reason", "x".repeat(1_000));
             try (ExecutorService callers = Executors.newFixedThreadPool(16)) {
                 IntStream.range(0, clusters)

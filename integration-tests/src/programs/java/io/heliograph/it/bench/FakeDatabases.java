@@ -43,6 +43,10 @@ final class FakeDatabases implements AutoCloseable {
         for (int first = 0; first < clusters; first += CLUSTERS_PER_PROCESS) {
             int end = Math.min(clusters, first + CLUSTERS_PER_PROCESS);
             Process process = new ProcessBuilder(
+                            // real servers have cores of their own; without root, nice only warns
+                            "nice",
+                            "-n",
+                            "-10",
                             Path.of(System.getProperty("java.home"), "bin", "java")
                                     .toString(),
                             "-Xmx256m",

@@ -123,7 +123,7 @@ final class InterfacesBench {
         command(node, "cluster add", i -> "cluster add new" + size + i + " 127.0.0.4:1");
         command(node, "cluster rename", i -> "cluster rename new" + size + i + " renamed" + size + i);
         command(node, "cluster remove", i -> "cluster remove renamed" + size + i + " --delete-keys");
-        command(node, "submit --wait", _ -> "submit --wait all");
+        command(node, "submit --wait", _ -> "submit --wait all --timeout 60s");
     }
 
     private void measureMonitored(HeliographNode node) throws IOException {

@@ -96,8 +96,11 @@ final class WarmUp {
 
     /** A node's first failover would otherwise read and verify its classes while applications wait. */
     private static void loadOwnClasses() throws IOException {
-        ClassPath.from(WarmUp.class.getClassLoader()).getAllClasses().stream()
-                .filter(each -> each.getName().startsWith("io.heliograph."))
-                .forEach(ClassPath.ClassInfo::load);
+        ClassPath classPath = ClassPath.from(WarmUp.class.getClassLoader());
+        for (ClassPath.ClassInfo each : classPath.getAllClasses()) {
+            if (each.getName().startsWith("io.heliograph.")) {
+                var _ = each.load();
+            }
+        }
     }
 }

@@ -436,6 +436,6 @@ final class Endurance {
     }
 
     static String seconds(long micros) {
-        return String.format(Locale.ROOT, "%4.1f s", micros / 1e6);
+        return String.format(Locale.ROOT, "%5.2f s", micros / 1e6);
     }
 }

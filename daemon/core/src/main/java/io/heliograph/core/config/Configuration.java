@@ -303,7 +303,7 @@ public record Configuration(
      * How this node monitors database servers. A kind of database without a login is not monitored.
      *
      * @param interval How often the node probes each replica. A value above `8s` counts as `8s`. Masters are always
-     *     probed every second, or every three seconds if there are hundreds.
+     *     probed every 0.3 to 3 seconds, depending on their number.
      * @param blankAfter When a [master has been dead](topology.md#a-dead-master) for this long, the nodes empty its
      *     keys, so that proxies stop routing to it. If this is set, an asynchronous failover also
      *     [empties the keys at its start](../how-to/hooks.md#empty-the-keys). By default, the keys name a dead master

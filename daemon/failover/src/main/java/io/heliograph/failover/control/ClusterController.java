@@ -86,6 +86,10 @@ final class ClusterController {
 
     private @Nullable Execution execution;
     private @Nullable Guard guard;
+
+    /** See {@link FailureDetector#timesOutAt}. */
+    private @Nullable Moment timesOutAt;
+
     private boolean isCommitting;
 
     /** Whether the loop has already waited behind the failovers. If so, it does not yield to them again. */
@@ -188,6 +192,7 @@ final class ClusterController {
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
+        timesOutAt = null;
         observer.cluster()
                 .ifPresent(each ->
                         observer.detector(each).localEvidence().onLog(each, context.isLeader(), context.moment()));
@@ -200,6 +205,7 @@ final class ClusterController {
         if (cluster == null) {
             return;
         }
+        timesOutAt = observer.detector(cluster).timesOutAt();
         hookSlot.killIfObsolete();
         reconciler.cancelObsoleteJobs();
         if (loop.isRunning() && !Objects.equals(before, guard)) {
@@ -368,7 +374,7 @@ final class ClusterController {
     /** Null while it waits for nothing but probes and calls. Can change in any step. */
     @Nullable
     Moment wakeAt() {
-        return loop.wakeAt();
+        return Moment.earlier(loop.wakeAt(), timesOutAt);
     }
 
     /** See {@link Query.Fence}. */

@@ -1,5 +1,7 @@
 package io.heliograph.failover.control;
 
+import static io.heliograph.failover.model.Moment.earlier;
+
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.ActiveCondition;
@@ -167,6 +169,8 @@ public final class Controller {
             clusters.values().forEach(entry -> update(entry, entry.cluster));
         } else if (event instanceof Event.ConnectionLost lost) {
             probes.onConnectionLost(lost.server());
+        } else if (event instanceof Event.Greeted greeted) {
+            probes.onGreeted(greeted.server());
         } else if (event instanceof Event.Request request) {
             context.emit(new Effect.Reply(request.id(), answer(request.query())));
         } else if (event instanceof Event.Completed completed) {
@@ -182,8 +186,9 @@ public final class Controller {
         if (nextDeadline != null && context.hasCome(nextDeadline)) {
             runDeadlines();
         }
+        Moment probeAt = probes.probeBetweenTicks();
         context.work().run(context.waitingFailovers() > 0, context.wasDelayedWithin(RECENT_DELAY), this::runTask);
-        Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
+        Moment next = earlier(earlier(monitor.advance(), probeAt), clusters.isEmpty() ? null : tickAt);
         next = earlier(earlier(next, nextDeadline), hasStateChanged ? scanAt : null);
         if (next != null && !next.equals(wakeAt)) {
             wakeAt = next;
@@ -206,10 +211,6 @@ public final class Controller {
         }
         nextDeadline = null;
         deadlines.values().forEach(deadline -> nextDeadline = earlier(nextDeadline, deadline));
-    }
-
-    private static @Nullable Moment earlier(@Nullable Moment one, @Nullable Moment other) {
-        return one == null || (other != null && one.isAfter(other)) ? other : one;
     }
 
     private void tick() {
@@ -309,7 +310,11 @@ public final class Controller {
         context.runFor(alias, () -> probes.update(cluster));
         control(alias, ClusterController::advance);
         context.runFor(alias, () -> readReplicas.update(cluster));
-        show(entry);
+        if (cluster.isChangingMaster() && entry.status != null) {
+            refreshSoon(alias); // the next calls of the reparent start only when this step has ended
+        } else {
+            show(entry);
+        }
     }
 
     private void closeController(Entry entry) {

@@ -85,7 +85,7 @@ public final class Advice {
     // ---- safe steps
 
     public static Remedy start(HostPort server) {
-        return Remedy.of("Start " + server + ", or repair the network to it.");
+        return Remedy.of("Start " + server + ", or repair the network to it. If it hangs, restart it.");
     }
 
     public static Remedy repairDisk(HostPort server) {

@@ -3,6 +3,7 @@ package io.heliograph.failover.explain;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.model.ClusterStatus;
+import io.heliograph.failover.model.Faltering;
 import io.heliograph.net.HostPort;
 import java.math.BigDecimal;
 import java.util.List;
@@ -76,9 +77,14 @@ public final class ConditionText {
         return server + " commits writes although it is read-only";
     }
 
-    public static String automaticFailoverTo(HostPort candidate, FailoverPolicy.Timing timing) {
+    public static String automaticFailoverTo(HostPort candidate, FailoverPolicy policy) {
+        FailoverPolicy.Timing timing = policy.timing();
+        long patience = Faltering.PATIENCE.toMillis();
         return "an automatic failover to " + candidate + " starts when the master has been dead for "
-                + seconds(timing.delayMillis()) + ", or silent for " + seconds(timing.effectiveStallTimeoutMillis());
+                + seconds(timing.delayMillis()) + ", or silent for " + seconds(timing.effectiveStallTimeoutMillis())
+                + (policy.isLossless() && patience > timing.effectiveStallTimeoutMillis()
+                        ? " (" + seconds(patience) + " after packet loss)"
+                        : "");
     }
 
     private static String seconds(long millis) {

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param hadExtraClient whether the master has counted a semi-sync replica that can be a vanished one, and that may
  *     still hold the only copy of a write
  * @param possiblyWritableMillis as {@code aliveMillis}, but a response in which it was read-only does not count
+ * @param isFaltering whether it has lately greeted this node without completing the probe, as happens when packets are lost
  */
 public record MasterEvidence(
         List<Position> positions,
@@ -29,7 +30,8 @@ public record MasterEvidence(
         Set<String> localNodes,
         @Nullable ReleasedCommits released,
         boolean hadExtraClient,
-        long possiblyWritableMillis) {
+        long possiblyWritableMillis,
+        boolean isFaltering) {
 
     /**
      * The last count of the master's commits without a semi-sync ACK.
@@ -57,6 +59,7 @@ public record MasterEvidence(
                 localNodes,
                 released,
                 hadExtraClient,
-                possiblyWritableMillis + millis);
+                possiblyWritableMillis + millis,
+                isFaltering);
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.failover.model;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** A reading of one node's monotonic clock. It is never stored, and never sent to another node: nodes exchange ages. */
 public record Moment(long nanos) implements Comparable<Moment> {
@@ -26,5 +27,10 @@ public record Moment(long nanos) implements Comparable<Moment> {
     /** As {@link #since}, in whole milliseconds and without an allocation. */
     public long millisSince(Moment earlier) {
         return (nanos - earlier.nanos) / 1_000_000;
+    }
+
+    /** Null only if both are. */
+    public static @Nullable Moment earlier(@Nullable Moment one, @Nullable Moment other) {
+        return one == null || (other != null && one.isAfter(other)) ? other : one;
     }
 }

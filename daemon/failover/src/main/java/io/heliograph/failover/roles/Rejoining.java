@@ -6,6 +6,7 @@ import io.heliograph.command.failover.ServerState;
 import io.heliograph.command.failover.ServerState.Replacement;
 import io.heliograph.command.failover.Verdict;
 import io.heliograph.command.remedy.Remedy;
+import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.ServerClauses;
@@ -224,9 +225,20 @@ public final class Rejoining {
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         return view.reachable().stream()
                 .filter(server -> server.equals(reparent.to()) || (reparent.isFailover() && cluster.isDemoting()))
+                .filter(server -> !reparent.isFailover() || mayBeAheadOfOthers(server, reparent.from()))
                 .filter(server -> memory.purged().expiresSoon(server, round.at(server), now.monotonic()))
                 .map(this::readPurged)
                 .toList();
+    }
+
+    /** If not, nothing that it has purged can be missed, and the login for that read would only delay the failover. */
+    private boolean mayBeAheadOfOthers(HostPort server, HostPort oldMaster) {
+        GtidSet held = round.at(server).server().retrieved();
+        return cluster.servers().stream()
+                .filter(other -> !other.equals(server))
+                .anyMatch(other -> view.isReachable(other)
+                        ? !round.at(other).server().executed().contains(held)
+                        : !other.equals(oldMaster));
     }
 
     private Action readPurged(HostPort server) {

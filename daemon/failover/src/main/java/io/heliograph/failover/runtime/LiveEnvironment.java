@@ -120,6 +120,7 @@ final class LiveEnvironment implements AutoCloseable {
                 new Settings(
                         settings.kinds().get(),
                         settings.replicaInterval(),
+                        Settings.MAX_WATCHED_CLUSTERS,
                         settings.blankAfter(),
                         settings.replicaPrefix(),
                         settings.hooks().keySet(),
@@ -133,9 +134,10 @@ final class LiveEnvironment implements AutoCloseable {
                 new GroupQuery<>(log, OBSERVATIONS_QUERY, query -> CompletableFuture.completedFuture(loop.ask(query)));
         this.fenceQuery =
                 new GroupQuery<>(log, FENCE_QUERY, fence -> CompletableFuture.completedFuture(fenceLocally(fence)));
-        settings.probes()
-                .values()
-                .forEach(probe -> probe.onConnectionLost(server -> loop.post(new Event.ConnectionLost(server))));
+        for (DatabaseProbe probe : settings.probes().values()) {
+            probe.onConnectionLost(server -> loop.post(new Event.ConnectionLost(server)));
+            probe.onGreeted(server -> loop.post(new Event.Greeted(server)));
+        }
         settings.probes()
                 .values()
                 .forEach(probe -> probe.onMaintenanceDue(

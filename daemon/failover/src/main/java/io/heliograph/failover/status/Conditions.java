@@ -359,8 +359,7 @@ public record Conditions(
             return Optional.ofNullable(diagnosis.ofMaster());
         }
         String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
-                ? ConditionText.automaticFailoverTo(
-                        ready.candidate(), cluster.policy().timing())
+                ? ConditionText.automaticFailoverTo(ready.candidate(), cluster.policy())
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.detection().description(), Advice.AWAIT_FAILOVER)
                 .withFact(reaction));

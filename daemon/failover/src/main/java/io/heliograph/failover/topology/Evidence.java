@@ -113,8 +113,9 @@ public final class Evidence {
     /**
      * @param sentMillis when a replica last received from the master although this node could not reach it; see
      *     {@link ServerHistory}
+     * @param isFaltering see {@link MasterEvidence#isFaltering}
      */
-    public MasterEvidence asOf(Moment now, long sentMillis) {
+    public MasterEvidence asOf(Moment now, long sentMillis, boolean isFaltering) {
         Moment lastAlive = alive;
         return new MasterEvidence(
                 positions.stream()
@@ -131,7 +132,8 @@ public final class Evidence {
                 localNodes,
                 cancelledCommits.last(),
                 hadExtraClient(),
-                Math.min(sentMillis, ageMillis(possiblyWritable, now)));
+                Math.min(sentMillis, ageMillis(possiblyWritable, now)),
+                isFaltering);
     }
 
     private static long ageMillis(@Nullable Moment event, Moment now) {

@@ -73,6 +73,7 @@ public final class VirtualNode {
         settings = new Settings(
                 Set.of(logins),
                 Duration.ofSeconds(5),
+                Settings.MAX_WATCHED_CLUSTERS,
                 blankAfter,
                 "mysql/replicas",
                 Set.of(),

@@ -63,6 +63,9 @@ public final class Setup {
     public boolean hasDeclaredNodes = true;
 
     public Duration replicaInterval = Duration.ofSeconds(1);
+    /** Off by default, because the frequent probes of a small fleet slow the simulation down. */
+    public boolean isSmallFleet;
+
     public Duration blankAfter = Duration.ZERO;
     /** Which nodes have the hooks in their configuration. */
     public IntPredicate hasHooks = node -> true;

@@ -112,6 +112,9 @@ final class SimConnections {
         Monitor known = monitors.get(address);
         boolean isOpen = known != null && sim.now() - known.openedAt() < maxAge.toMillis();
         long openedAt = isOpen ? known.openedAt() : sim.now();
+        if (known == null && server.greetsThroughCuts && server.isRunning()) {
+            process.after(sim.latency(server), () -> process.greeted(address));
+        }
         Monitor[] used = new Monitor[1];
         query(
                 address,

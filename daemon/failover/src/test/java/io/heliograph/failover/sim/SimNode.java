@@ -186,6 +186,7 @@ public final class SimNode {
                 new Settings(
                         Set.of(sim.setup.kind()),
                         sim.setup.replicaInterval,
+                        sim.setup.isSmallFleet ? Settings.MAX_WATCHED_CLUSTERS : 0,
                         sim.setup.blankAfter,
                         "mysql/replicas",
                         sim.setup.hooksOn(index),
@@ -242,6 +243,10 @@ public final class SimNode {
 
         void after(long millis, Runnable action) {
             sim.after(millis, () -> run(action));
+        }
+
+        void greeted(HostPort server) {
+            step(new Event.Greeted(server));
         }
 
         void tick() {

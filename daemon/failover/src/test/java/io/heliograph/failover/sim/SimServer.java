@@ -295,6 +295,9 @@ public final class SimServer {
     /** Whether a firewall rejects the nodes' queries, so that its port seems closed. */
     public boolean rejectsNodes;
 
+    /** Whether its greeting reaches a node even while nothing else does, as on a path that loses packets. */
+    public boolean greetsThroughCuts;
+
     /** Whether another replica has its host, so that a master cannot tell their dump threads apart. */
     public boolean sharesHost;
 

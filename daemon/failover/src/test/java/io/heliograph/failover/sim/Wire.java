@@ -38,7 +38,8 @@ public final class Wire {
                 each.localNodes(),
                 each.released(),
                 each.hadExtraClient(),
-                each.possiblyWritableMillis()));
+                each.possiblyWritableMillis(),
+                each.isFaltering()));
         return new Report(
                 report.kinds(),
                 report.differences(),

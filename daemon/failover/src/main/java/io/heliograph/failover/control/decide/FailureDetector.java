@@ -8,6 +8,7 @@ import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.model.ClusterView;
+import io.heliograph.failover.model.Faltering;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.NodeContact;
@@ -72,6 +73,9 @@ public final class FailureDetector {
     /** The {@link Witnesses#silence} in that round; null for none. */
     private @Nullable Duration replicaSilence;
 
+    /** When the nodes' silence in that round reaches the stall timeout; null unless the master is dead. */
+    private @Nullable Moment timesOutAt;
+
     /** The master's status when it was last writable. A restart turns semi-sync off. */
     private @Nullable ServerStatus lastWritable;
 
@@ -123,6 +127,11 @@ public final class FailureDetector {
             RegisteredCluster cluster, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         lastRound = reports;
         replicaSilence = silence;
+        timesOutAt = isMasterDead && context.isLeader()
+                ? reports.received()
+                        .plus(stallTimeout(cluster)
+                                .minusMillis(DataLoss.of(evidenceIn(reports)).deathMillis()))
+                : null;
         if (context.isLeader()) {
             evidence.lapse().observePeers(alias, reports);
         }
@@ -194,6 +203,11 @@ public final class FailureDetector {
         return deadStreak.holds() && !deadStreak.heldFor(longest);
     }
 
+    /** When the failover may become due without a new probe or round; null if no such moment lies ahead. */
+    public @Nullable Moment timesOutAt() {
+        return context.hasCome(timesOutAt) ? null : timesOutAt;
+    }
+
     /** Since when {@link Isolation#isRefusing} has held; empty if it does not hold. */
     public Optional<Moment> refusingSince() {
         return refusing.since();
@@ -247,8 +261,11 @@ public final class FailureDetector {
             return true;
         }
         Duration deadFor = context.moment().since(dead.since().orElseThrow());
-        Duration lostByNodes =
-                Duration.ofMillis(DataLoss.of(evidence(cluster, view)).deathMillis());
+        List<MasterEvidence> ofNodes = evidence(cluster, view);
+        Duration lostByNodes = Duration.ofMillis(DataLoss.of(ofNodes).deathMillis());
+        if (mayOnlyLosePackets(cluster, ofNodes) && lostByNodes.compareTo(Faltering.PATIENCE) < 0) {
+            return false;
+        }
         Duration lostByReplicas = Objects.requireNonNullElse(replicaSilence, deadFor.plus(shortestNetTimeout(view)));
         Duration untilReplicasNoticed = lostByNodes.minus(deadFor);
         // silence cannot be noticed before a probe has timed out; behind a proxy, that is the only sign of a crash
@@ -259,6 +276,17 @@ public final class FailureDetector {
         // replicas that lose the master much later than the nodes may only be reconnecting
         boolean isOneFailure = untilReplicasNoticed.toSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
         return dead.heldFor(failoverDelay(cluster)) ? hasCrashed || hasStalled : isOneFailure && hasStalled;
+    }
+
+    /**
+     * TCP's backoff silences a lossy path for many seconds. An asynchronous master gets no further time, because it may
+     * be accepting writes that would be lost.
+     */
+    private boolean mayOnlyLosePackets(RegisteredCluster cluster, List<MasterEvidence> ofNodes) {
+        return cluster.policy().isLossless()
+                && !portClosed.holds()
+                && !probes.isStalled(master)
+                && ofNodes.stream().anyMatch(MasterEvidence::isFaltering);
     }
 
     private boolean isCrashProven(RegisteredCluster cluster, ClusterView view) {
@@ -301,18 +329,23 @@ public final class FailureDetector {
             return List.of(own);
         }
         long age = context.moment().since(round.received()).toMillis();
-        List<MasterEvidence> all = round.value().stream()
-                .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
-                .map(each -> each.olderBy(age))
-                .toList();
+        List<MasterEvidence> all =
+                evidenceIn(round).stream().map(each -> each.olderBy(age)).toList();
         return all.isEmpty() ? List.of(own) : all;
+    }
+
+    private List<MasterEvidence> evidenceIn(Sample<List<Report>> round) {
+        return round.value().stream()
+                .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
+                .toList();
     }
 
     public MasterEvidence ownEvidence() {
         ProbeResult probe = probes.report(alias).get(master);
         return evidence.asOf(
                 context.moment(),
-                probe == null ? ServerHistory.NEVER : probe.history().sentMillis());
+                probe == null ? ServerHistory.NEVER : probe.history().sentMillis(),
+                probes.isFaltering(master));
     }
 
     /**

@@ -7,6 +7,7 @@ import io.heliograph.failover.control.probe.LocalComparison.Difference;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Context;
 import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
 import io.heliograph.failover.control.step.Priority;
 import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.control.step.Settings;
@@ -14,6 +15,7 @@ import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.ServerClauses;
 import io.heliograph.failover.model.ClusterView;
+import io.heliograph.failover.model.Faltering;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.NodeContact;
@@ -30,6 +32,7 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -47,7 +50,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes the servers of all monitored clusters, and keeps the last result of each: the published master every second,
+ * Probes the servers of all monitored clusters, and keeps the last result of each: the published master at least every second,
  * replicas less often, and all servers of a cluster that has just changed five times a second. With thousands of
  * clusters the intervals grow, and the first node that notices a change tells the others.
  *
@@ -115,6 +118,7 @@ public final class ProbeScheduler implements Probes {
         private final HostPort address;
         private final Set<Cluster> clusters = new LinkedHashSet<>();
         private final ReplicaLag lag = new ReplicaLag();
+        private final Faltering faltering = new Faltering();
         private @Nullable Result last;
 
         /** Last identity seen at this address; kept when a probe fails. */
@@ -264,6 +268,9 @@ public final class ProbeScheduler implements Probes {
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
+    /** See {@link #awaitStallTimeout}. */
+    private final Map<Target, Moment> betweenTicks = new LinkedHashMap<>();
+
     /**
      * Counts changes of servers and clusters: any of them can change which server an address refers to, even in another
      * cluster.
@@ -341,9 +348,27 @@ public final class ProbeScheduler implements Probes {
         Target target = targets.get(server);
         if (target != null) {
             target.closedAt = context.moment();
-            probeSoon(target);
-            target.clusters.forEach(cluster -> submitIfDue(cluster, target, false));
+            probeAtOnce(target);
         }
+    }
+
+    private void probeAtOnce(Target target) {
+        probeSoon(target);
+        target.clusters.forEach(cluster -> submitIfDue(cluster, target, false));
+    }
+
+    /** See {@link Event.Greeted}. */
+    public void onGreeted(HostPort server) {
+        Target target = targets.get(server);
+        if (target != null && inFlight.containsKey(target)) {
+            target.faltering.onGreeting();
+        }
+    }
+
+    @Override
+    public boolean isFaltering(HostPort server) {
+        Target target = targets.get(server);
+        return target != null && target.faltering.holds(context.moment());
     }
 
     @Override
@@ -384,6 +409,9 @@ public final class ProbeScheduler implements Probes {
         if (contact != null && nodes.addAll(contact.nodes())) {
             clusters.values().forEach(cluster -> cluster.nextTurn = 0);
         }
+        if (clusters.size() <= settings.maxWatchedClusters() && isOnWatch()) {
+            clusters.values().forEach(this::watchMaster);
+        }
         int unstableNow = 0;
         int awaitingNow = 0;
         for (Cluster cluster : clusters.values()) {
@@ -400,6 +428,26 @@ public final class ProbeScheduler implements Probes {
         unstable = unstableNow;
         awaitingPromotion = awaitingNow;
         requests.removeIf(this::advance);
+    }
+
+    /** The nodes take turns by the wall clock, and none is on watch more often than in every third tick. */
+    private boolean isOnWatch() {
+        long tick = context.now().millis() / TICK.toMillis();
+        return tick % Math.max(3, nodes.size())
+                == nodes.headSet(settings.node()).size();
+    }
+
+    /** A master's silence counts only from the first probe that it does not answer. */
+    private void watchMaster(Cluster cluster) {
+        RegisteredCluster registered = cluster.registered;
+        Target master = targets.get(registered.master().address());
+        if (registered.policy().isAutomatic()
+                && !registered.isChangingMaster()
+                && master != null
+                && !master.isUnreachable()
+                && !inFlight.containsKey(master)) {
+            probeSoon(master);
+        }
     }
 
     /**
@@ -677,6 +725,7 @@ public final class ProbeScheduler implements Probes {
 
     /** Records what only this node's raw result shows, and returns the result that the rules are to see. */
     private Sample<Outcome<ServerStatus>> noteResponse(Target target, Sample<Outcome<ServerStatus>> probe) {
+        target.faltering.onResult(probe.value().state(), probe.received());
         ServerStatus status = probe.value().value();
         if (status == null) {
             target.stall = probe.value().state() == Outcome.State.REFUSED ? null : target.stall;
@@ -733,10 +782,34 @@ public final class ProbeScheduler implements Probes {
             context.runFor(alias, () -> {
                 cluster.histories.add(
                         target.address, probeResult(cluster, target, result), cluster.known, at, sample.received());
+                awaitStallTimeout(cluster, target, at);
                 listener.onProbe(alias, target.address, sample);
             });
         }
         requests.removeIf(request -> target.clusters.contains(request.cluster()) && advance(request));
+    }
+
+    /** A replica's silence counts only up to its last probe, so the deciding one does not wait for a tick. */
+    private void awaitStallTimeout(Cluster cluster, Target target, Moment probed) {
+        if (mayFailOver(cluster.registered) && areFewUnstable()) {
+            long timeout = cluster.registered.policy().timing().effectiveStallTimeoutMillis();
+            long left = timeout - cluster.histories.of(target.address, probed).silenceMillis();
+            if (left > 0 && left < TICK.toMillis()) {
+                betweenTicks.put(target, probed.plus(Duration.ofMillis(left)));
+            }
+        }
+    }
+
+    /** Submits the probes that are due between two ticks, and returns when the next one is; null for none. */
+    public @Nullable Moment probeBetweenTicks() {
+        betweenTicks.entrySet().removeIf(each -> {
+            boolean isDue = context.hasCome(each.getValue());
+            if (isDue) {
+                probeAtOnce(each.getKey());
+            }
+            return isDue;
+        });
+        return betweenTicks.isEmpty() ? null : Collections.min(betweenTicks.values());
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.heliograph.failover.control.probe;
 
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.model.Faltering;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.topology.ServerNames;
@@ -48,6 +49,9 @@ public interface Probes {
 
     /** Whether a server has closed this node's connection, and has not responded since. */
     boolean hasClosedConnection(HostPort server);
+
+    /** See {@link Faltering}. */
+    boolean isFaltering(HostPort server);
 
     /** When the probe that is in flight to a server was sent; null for none. */
     @Nullable

@@ -26,6 +26,9 @@ public sealed interface Event {
     /** The server has closed the monitoring connection. */
     record ConnectionLost(HostPort server) implements Event {}
 
+    /** The server has greeted the first monitoring connection, or one that follows a failed probe. */
+    record Greeted(HostPort server) implements Event {}
+
     /**
      * A query of an HTTP handler or of another node, answered by an {@link Effect.Reply} in the same step unless it
      * throws.

@@ -13,6 +13,8 @@ import java.util.function.BiPredicate;
  *
  * @param kinds the types of database that this node has a login for, until an {@link Event.LoginsChanged}
  * @param replicaInterval between two probes of a replica
+ * @param maxWatchedClusters with at most this many clusters, a master with automatic failover is probed by one of the
+ *     nodes in every tick
  * @param blankAfter the keys of a dead master are blanked after this time; zero for never
  * @param replicaPrefix of the keys of the replica lists
  * @param hooks those that are configured on this node
@@ -23,6 +25,7 @@ import java.util.function.BiPredicate;
 public record Settings(
         Set<Monitoring.Kind> kinds,
         Duration replicaInterval,
+        int maxWatchedClusters,
         Duration blankAfter,
         String replicaPrefix,
         Set<Hook> hooks,
@@ -30,4 +33,7 @@ public record Settings(
         FailoverLimit failoverLimit,
         String node,
         String dataCentre,
-        BiPredicate<HostPort, String> isSameHost) {}
+        BiPredicate<HostPort, String> isSameHost) {
+
+    public static final int MAX_WATCHED_CLUSTERS = 10;
+}

@@ -140,6 +140,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private volatile BiConsumer<HostPort, ServerRequest<Boolean>> maintenanceDue = (server, request) -> {};
     private volatile Predicate<HostPort> isManaged = server -> false;
     private volatile Consumer<HostPort> connectionLost = server -> {};
+    private volatile Consumer<HostPort> greeted = server -> {};
 
     private final Map<HostPort, CommitStall> stalls = new ConcurrentHashMap<>();
 
@@ -259,7 +260,7 @@ public final class DatabaseProbe implements AutoCloseable {
      * monitored.
      */
     private CompletableFuture<SqlConnection> replace(HostPort server, @Nullable Opened old) {
-        CompletableFuture<SqlConnection> next = connect(server, logins);
+        CompletableFuture<SqlConnection> next = connect(server, logins, old == null ? greeted : _ -> {});
         next.thenCompose(connection -> connection.lost).thenRun(() -> connectionLost.accept(server));
         if (old == null) {
             return next;
@@ -412,6 +413,11 @@ public final class DatabaseProbe implements AutoCloseable {
         connectionLost = listener;
     }
 
+    /** Calls the listener, on an I/O thread, when a server greets a persistent connection that renews no other. */
+    public void onGreeted(Consumer<HostPort> listener) {
+        greeted = listener;
+    }
+
     /** Lists a server's replicas. Never fails: an error gives an empty result. */
     public CompletableFuture<Replicas> replicas(HostPort server) {
         CompletableFuture<SqlConnection> connected = connect(server, logins);
@@ -528,6 +534,10 @@ public final class DatabaseProbe implements AutoCloseable {
     }
 
     private CompletableFuture<SqlConnection> connect(HostPort server, Logins allowed) {
+        return connect(server, allowed, _ -> {});
+    }
+
+    private CompletableFuture<SqlConnection> connect(HostPort server, Logins allowed, Consumer<HostPort> onGreeting) {
         DatabaseLogin login = allowed.at(server);
         if (login == null) {
             return CompletableFuture.failedFuture(new CancellationException(
@@ -535,9 +545,9 @@ public final class DatabaseProbe implements AutoCloseable {
         }
         DatabaseLogin withoutTls = new DatabaseLogin(login.user(), login.password(), null, login.trustsKeys());
         return address(server.host())
-                .thenCompose(address -> logIn(server, address, login)
+                .thenCompose(address -> logIn(server, address, login, onGreeting)
                         .exceptionallyCompose(failure -> login.has(DatabaseTls.Mode.OPTIONAL) && isTlsUnusable(failure)
-                                ? logIn(server, address, withoutTls)
+                                ? logIn(server, address, withoutTls, onGreeting)
                                 : CompletableFuture.failedFuture(failure)))
                 .whenComplete((connection, failure) -> lastLogins.record(server, connection, failure));
     }
@@ -547,10 +557,12 @@ public final class DatabaseProbe implements AutoCloseable {
         return ServerError.hasCode(failure, ServerError.TLS_FAILED) || ServerError.hasCode(failure, NO_HBA_ENTRY);
     }
 
-    private CompletableFuture<SqlConnection> logIn(HostPort server, InetAddress address, DatabaseLogin login) {
+    private CompletableFuture<SqlConnection> logIn(
+            HostPort server, InetAddress address, DatabaseLogin login, Consumer<HostPort> onGreeting) {
         SqlConnection connection = isMySql
                 ? new MySqlConnection(server, isLoopback.test(address), login)
                 : new PostgresConnection(server, isLoopback.test(address), login);
+        connection.greeted.thenRun(() -> onGreeting.accept(server));
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
                 .channel(NioSocketChannel.class)

@@ -244,6 +244,7 @@ final class MySqlConnection extends SqlConnection {
         if (message.readUnsignedByte() != 10) {
             throw new ServerError("no MySQL server, or one with an unknown protocol");
         }
+        greeted.complete(null);
         version = ServerText.name(readZeroTerminated(message));
         message.skipBytes(Integer.BYTES);
         scramble = new byte[SCRAMBLE];

@@ -41,6 +41,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Bytes charged for each message and each field, because an empty one also takes memory. */
     private static final int OVERHEAD = 64;
 
+    /** Completes when MySQL or MariaDB has sent its handshake. */
+    final CompletableFuture<Void> greeted = new CompletableFuture<>();
+
     /** Completes after the login. */
     final CompletableFuture<SqlConnection> loggedIn = new CompletableFuture<>();
 

@@ -61,6 +61,7 @@ final class RandomHistory {
         setup.hasDeclaredNodes = seed % 4 != 0;
         setup.showsHeartbeats = seed % 5 != 0;
         setup.staysAtFirstLevel = seed % 13 < 2;
+        setup.isSmallFleet = seed % 29 < 6;
         if (seed % 7 == 3) {
             setup.stallTimeout(8_000);
         }

@@ -21,10 +21,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("simulation")
 class StallScenarioTest extends Scenario {
 
-    /** With the default interval between two probes of a replica. */
+    /** With the default intervals between two probes. */
     @Override
     void start(Setup setup) {
         setup.replicaInterval = Duration.ofSeconds(5);
+        setup.isSmallFleet = true;
         super.start(setup);
         sim.run(45_000);
     }
@@ -121,7 +122,7 @@ class StallScenarioTest extends Scenario {
         db1.freeze();
 
         expectNoFailover(3_000);
-        sim.expect("the failover starts", 480, () -> sim.cluster().reparentOrNull() != null);
+        sim.expect("the failover starts", 200, () -> sim.cluster().reparentOrNull() != null);
     }
 
     @ParameterizedTest
@@ -244,10 +245,14 @@ class StallScenarioTest extends Scenario {
         sim.expect("a dead master", 2_950, () -> sim.status().has(Condition.DEAD_MASTER));
 
         assertThat(sim.status().message()).doesNotContain("blocked");
-        sim.run(100);
-        assertThat(sim.nodes)
-                .anySatisfy(node -> assertThat(node.status().message())
-                        .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s"));
+        sim.expect(
+                "the status names the timeouts",
+                600,
+                () -> sim.status()
+                        .message()
+                        .endsWith(
+                                "starts when the master has been dead for 1.4 s, or silent for 3 s (30 s after packet loss)"));
+        assertThat(sim.cluster().reparentOrNull()).isNull();
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 
 /** Disturbs the cluster of {@link Endurance} in ways that must cause no failover. */
 record Hiccups(
@@ -27,7 +28,7 @@ record Hiccups(
     @Override
     public void run() throws IOException, SQLException {
         DataCentre master = endurance.master();
-        JsonNode before = heliograph.history(master);
+        JsonNode before = history(master);
         long end = System.nanoTime() + length.toNanos();
         int cycles = 0;
         do {
@@ -41,13 +42,20 @@ record Hiccups(
             master.disk().end();
             occupyAllCores();
             cycles++;
-            if (!heliograph.history(master).equals(before)) {
-                throw new IllegalStateException("a hiccup has caused a failover: "
-                        + heliograph.history(master).path(0));
+            JsonNode now = history(master);
+            if (!now.equals(before)) {
+                throw new IllegalStateException("a hiccup has caused a failover: " + now.path(0));
             }
             endurance.awaitRedundancy();
         } while (System.nanoTime() < end);
         System.out.println(cycles + " cycles of hiccups, no failover");
+    }
+
+    /** A node that is still busy may not answer, which says nothing about a failover. */
+    private JsonNode history(DataCentre at) {
+        return Awaitility.await("the history")
+                .atMost(Duration.ofMinutes(1))
+                .until(() -> heliograph.history(at), JsonNode::isArray);
     }
 
     private void pauseRepeatedly(Database server) throws IOException {

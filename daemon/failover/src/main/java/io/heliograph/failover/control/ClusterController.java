@@ -377,6 +377,11 @@ final class ClusterController {
         return Moment.earlier(loop.wakeAt(), timesOutAt);
     }
 
+    /** See {@link FailureDetector#mayOnlyLosePackets}. */
+    Optional<Boolean> mayOnlyLosePackets() {
+        return observer.cluster().map(cluster -> observer.detector(cluster).mayOnlyLosePackets(cluster));
+    }
+
     /** See {@link Query.Fence}. */
     String fence(long reparentId) {
         return localFence.fence(reparentId);

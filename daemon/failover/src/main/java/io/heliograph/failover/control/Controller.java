@@ -450,7 +450,8 @@ public final class Controller {
                                         controller -> controller.forecasts().hasDonor(server))
                                 .orElse(true),
                         monitor.demotionAge(alias),
-                        context.state().isPausedByRestore())
+                        context.state().isPausedByRestore(),
+                        ask(alias, ClusterController::mayOnlyLosePackets).orElse(false))
                 .status(
                         last,
                         context.now().wall(),

@@ -270,13 +270,18 @@ public final class GtidSet {
      * and after {@code common}.
      */
     GtidSet inSequenceAfter(GtidSet common) {
-        Map<String, Long> reached = common.lastByDomain();
+        Map<String, Long> shared = common.lastByDomain();
+        Map<String, Long> reached = new HashMap<>(shared);
         Map<String, List<long[]>> own = new HashMap<>();
         origins().entrySet().stream()
                 .sorted(Comparator.comparingLong(each -> last(each.getValue())))
                 .forEach(each -> {
                     long last = last(each.getValue());
-                    long before = Objects.requireNonNullElse(reached.put(domainOf(each.getKey()), last), 0L);
+                    String domain = domainOf(each.getKey());
+                    long before = Objects.requireNonNullElse(reached.put(domain, last), 0L);
+                    // the preceding origin can be older than the common ones, if a restored server does not list it
+                    long lastShared = shared.getOrDefault(domain, 0L);
+                    before = lastShared < last ? Math.max(before, lastShared) : before;
                     // without gtid_strict_mode, the numbers can be out of order
                     own.put(each.getKey(), before < last ? List.of(new long[] {before + 1, last}) : each.getValue());
                 });

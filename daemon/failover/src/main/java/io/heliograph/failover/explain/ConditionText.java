@@ -77,14 +77,13 @@ public final class ConditionText {
         return server + " commits writes although it is read-only";
     }
 
-    public static String automaticFailoverTo(HostPort candidate, FailoverPolicy policy) {
-        FailoverPolicy.Timing timing = policy.timing();
-        long patience = Faltering.PATIENCE.toMillis();
-        return "an automatic failover to " + candidate + " starts when the master has been dead for "
-                + seconds(timing.delayMillis()) + ", or silent for " + seconds(timing.effectiveStallTimeoutMillis())
-                + (policy.isLossless() && patience > timing.effectiveStallTimeoutMillis()
-                        ? " (" + seconds(patience) + " after packet loss)"
-                        : "");
+    public static String automaticFailoverTo(HostPort candidate, FailoverPolicy.Timing timing, boolean mayLosePackets) {
+        long stall = timing.effectiveStallTimeoutMillis();
+        String start = "an automatic failover to " + candidate + " starts when the master has ";
+        return mayLosePackets
+                ? "the network may only be losing packets, because the master has accepted some connections; " + start
+                        + "answered no probe for " + seconds(Math.max(stall, Faltering.PATIENCE.toMillis()))
+                : start + "been dead for " + seconds(timing.delayMillis()) + ", or silent for " + seconds(stall);
     }
 
     private static String seconds(long millis) {

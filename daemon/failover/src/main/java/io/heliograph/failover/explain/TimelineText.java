@@ -165,8 +165,8 @@ public final class TimelineText {
     public static String stillExecuting(HostPort server, Operation<?> operation, String alias) {
         if (operation instanceof Operation.StopReceiver) {
             return server
-                    + " is still stopping its receiver thread, which hangs for as long as a DNS lookup of its source does; "
-                    + Commands.doctor(alias) + " names the remedy. A forced failover would wait for it, too";
+                    + " is still stopping its receiver thread, which first ends a login to its source or a DNS lookup. If that lasts, run "
+                    + Commands.doctor(alias) + ". A forced failover would wait for it, too";
         } else if (operation instanceof Operation.Promote promote
                 && !promote.replicaWait().isZero()) {
             return server + " is still stopping its replication, or waiting for its semi-sync replicas to connect";

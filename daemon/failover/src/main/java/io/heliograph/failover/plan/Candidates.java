@@ -126,6 +126,11 @@ public final class Candidates {
 
         public static final Observations NONE = new Observations(Map.of(), Map.of(), GtidSet.NONE);
 
+        /** For a failover by hand, which the other observations do not restrict. */
+        public Observations onlyMarkers() {
+            return new Observations(Map.of(), Map.of(), markers);
+        }
+
         public MissingPrivileges missingOn(HostPort server) {
             return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);
         }

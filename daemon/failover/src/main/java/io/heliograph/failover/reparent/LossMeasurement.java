@@ -244,8 +244,8 @@ public final class LossMeasurement {
         boolean hasWaitedUnseen = lastWritable.id().isEmpty()
                 && cluster.policy().isAsynchronous()
                 && Optional.ofNullable(cluster.reparentOrNull())
-                        .filter(last -> last.from().equals(failover.from())
-                                && last.baseline().semiSync().requiredAcks() > 0)
+                        // a later reparent has inherited these settings
+                        .filter(last -> last.baseline().semiSync().requiredAcks() > 0)
                         .isPresent();
         boolean isMixed = (hasLaterProcess || hasWaitedUnseen) && seen.maxWaitingCommits() == null;
         long completed = Math.max(isMixed ? 0 : seen.countCompleted(beforeFence), hasCompleted || hasReleased ? 1 : 0);

@@ -107,7 +107,7 @@ public record Round(
                                 ? Situation.IgnoredReplicas.of(evidence, attempt.hasLocalReport)
                                 : Situation.IgnoredReplicas.NONE,
                         loss(),
-                        request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
+                        request.isAutomatic() ? attempt.observations : attempt.observations.onlyMarkers(),
                         now.millis()),
                 request);
     }

@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasDonor see {@link AutoRebuild#hasDonor}
  * @param demotionAge time since the running switchover or failover began
  * @param isPausedByRestore whether the log may be too old to prove that a failover loses nothing
+ * @param mayOnlyLosePackets whether the failover of the dead master waits for that reason
  */
 public record Conditions(
         RegisteredCluster cluster,
@@ -60,7 +61,8 @@ public record Conditions(
         List<ActiveCondition> unmetPrerequisites,
         Predicate<HostPort> hasDonor,
         Duration demotionAge,
-        boolean isPausedByRestore) {
+        boolean isPausedByRestore,
+        boolean mayOnlyLosePackets) {
 
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
@@ -359,7 +361,8 @@ public record Conditions(
             return Optional.ofNullable(diagnosis.ofMaster());
         }
         String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
-                ? ConditionText.automaticFailoverTo(ready.candidate(), cluster.policy())
+                ? ConditionText.automaticFailoverTo(
+                        ready.candidate(), cluster.policy().timing(), mayOnlyLosePackets)
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.detection().description(), Advice.AWAIT_FAILOVER)
                 .withFact(reaction));

@@ -152,4 +152,11 @@ class GtidSetTest {
                 .isEqualTo(numbers.stream().mapToLong(Long::longValue).sum());
         assertThat(set.singleGtids(Flavor.of("10.11.18-MariaDB"), 5)).isEqualTo(position);
     }
+
+    @Test
+    void when_an_origin_is_older_than_the_common_transactions_then_a_later_one_still_begins_after_those() {
+        GtidSet missing = GtidSet.parse("0-1:1-68,0-2:230-235");
+
+        assertThat(missing.inSequenceAfter(GtidSet.parse("0-2:1-229"))).hasToString("0-1:1-68,0-2:230-235");
+    }
 }

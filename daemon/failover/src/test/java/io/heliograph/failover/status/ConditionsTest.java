@@ -85,6 +85,7 @@ class ConditionsTest {
                         List.of(),
                         server -> true,
                         Duration.ofSeconds(seconds),
+                        false,
                         false)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition);
     }
@@ -174,7 +175,8 @@ class ConditionsTest {
                         List.of(),
                         server -> true,
                         Duration.ZERO,
-                        true)
+                        true,
+                        false)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition)
                 .worst()
                 .remedy();

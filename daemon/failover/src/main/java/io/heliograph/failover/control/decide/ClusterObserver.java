@@ -144,7 +144,8 @@ public final class ClusterObserver {
                                 context.isHeldByLimit(cluster),
                                 current.localEvidence().hasLostSemiSync(),
                                 current.localEvidence().cancelledCommits().haveClientsCancelled(),
-                                current.isMasterDead())));
+                                current.isMasterDead(),
+                                current.mayOnlyLosePackets(cluster))));
     }
 
     /** Empty while a replica exceeds the maximum data loss, because the size of that loss changes all the time. */

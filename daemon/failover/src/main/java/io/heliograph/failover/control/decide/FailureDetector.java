@@ -261,9 +261,9 @@ public final class FailureDetector {
             return true;
         }
         Duration deadFor = context.moment().since(dead.since().orElseThrow());
-        List<MasterEvidence> ofNodes = evidence(cluster, view);
-        Duration lostByNodes = Duration.ofMillis(DataLoss.of(ofNodes).deathMillis());
-        if (mayOnlyLosePackets(cluster, ofNodes) && lostByNodes.compareTo(Faltering.PATIENCE) < 0) {
+        Duration lostByNodes =
+                Duration.ofMillis(DataLoss.of(evidence(cluster, view)).deathMillis());
+        if (mayOnlyLosePackets(cluster) && lostByNodes.compareTo(Faltering.PATIENCE) < 0) {
             return false;
         }
         Duration lostByReplicas = Objects.requireNonNullElse(replicaSilence, deadFor.plus(shortestNetTimeout(view)));
@@ -282,11 +282,13 @@ public final class FailureDetector {
      * TCP's backoff silences a lossy path for many seconds. An asynchronous master gets no further time, because it may
      * be accepting writes that would be lost.
      */
-    private boolean mayOnlyLosePackets(RegisteredCluster cluster, List<MasterEvidence> ofNodes) {
-        return cluster.policy().isLossless()
+    public boolean mayOnlyLosePackets(RegisteredCluster cluster) {
+        return isMasterDead()
+                && lastRound != null
+                && cluster.policy().isLossless()
                 && !portClosed.holds()
                 && !probes.isStalled(master)
-                && ofNodes.stream().anyMatch(MasterEvidence::isFaltering);
+                && (probes.isFaltering(master) || evidenceIn(lastRound).stream().anyMatch(MasterEvidence::isFaltering));
     }
 
     private boolean isCrashProven(RegisteredCluster cluster, ClusterView view) {

@@ -72,7 +72,15 @@ class ControllerSimulationTest {
     @Tag("simulation")
     @Tag("ci")
     @ParameterizedTest
-    @CsvSource({"LOST_COMMITS, 141243", "MIXED, 141419", "MIXED, 141458", "RELEASED_COMMITS, 3502282106"})
+    @CsvSource({
+        "LOST_COMMITS, 141243",
+        "MIXED, 141419",
+        "MIXED, 141458",
+        "RELEASED_COMMITS, 3502282106",
+        "RELEASED_COMMITS, 2663948978",
+        "RELEASED_COMMITS, 2663949313",
+        "RELEASED_COMMITS, 2663949421"
+    })
     void when_a_history_has_once_failed_then_all_properties_hold(Profile profile, long seed) {
         assertThatNoException().isThrownBy(() -> new RandomHistory(profile, seed).run());
     }

@@ -30,6 +30,7 @@ class PacketLossScenarioTest extends Scenario {
         Runnable heal = losePackets();
 
         expectNoFailover(25_000);
+        assertThat(sim.status().message()).contains("losing packets", "answered no probe for 30 s");
         heal.run();
 
         expectNoFailover(15_000);

@@ -12,7 +12,6 @@ import io.heliograph.failover.model.Now;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.model.Sample;
 import io.heliograph.failover.plan.Action;
-import io.heliograph.failover.plan.Candidates;
 import io.heliograph.failover.plan.FailoverPlan;
 import io.heliograph.failover.plan.Request;
 import io.heliograph.failover.plan.Situation;

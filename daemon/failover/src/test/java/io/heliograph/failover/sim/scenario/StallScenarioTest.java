@@ -250,7 +250,7 @@ class StallScenarioTest extends Scenario {
                 600,
                 () -> sim.status()
                         .message()
-                        .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s "));
+                        .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s"));
         assertThat(sim.cluster().reparentOrNull()).isNull();
     }
 

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * @param hadExtraClient whether the master has counted a semi-sync replica that can be a vanished one, and that may
  *     still hold the only copy of a write
  * @param possiblyWritableMillis as {@code aliveMillis}, but a response in which it was read-only does not count
- * @param isFaltering whether it has lately greeted this node without completing the probe, as happens when packets are lost
+ * @param isFaltering whether it has lately greeted this node without completing the probe, as happens when packets
+ *     are lost
  */
 public record MasterEvidence(
         List<Position> positions,

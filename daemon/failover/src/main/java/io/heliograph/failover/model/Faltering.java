@@ -5,8 +5,8 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a server on a path that loses packets from a silent one. Both let probes time out, but a server that hangs or is
- * cut off greets no new connection, and one that has only paused completes the probe that it greets.
+ * Tells a server on a path that loses packets from a silent one. Both let probes time out, but a server that hangs or
+ * is cut off greets no new connection, and one that has only paused completes the probe that it greets.
  */
 public final class Faltering {
 

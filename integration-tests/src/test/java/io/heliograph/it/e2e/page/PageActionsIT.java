@@ -353,7 +353,8 @@ class PageActionsIT extends ReparentFixture {
             assertThat(page.text("dialog")).contains(end);
             page.press("//dialog", "Close");
             page.awaitText("#readiness", "This cluster is paused until", end, "Resume…");
-            assertThat(group.cli("cluster", "show", "orders").stdout())
+            assertThat(group.cli("cluster", "show", "orders", "--endpoint=" + node.httpUri())
+                            .stdout())
                     .containsPattern("paused until \\S*" + end + "\\S*, and with all clusters until ");
         } finally {
             node.delete("/v1/pause").orThrow();

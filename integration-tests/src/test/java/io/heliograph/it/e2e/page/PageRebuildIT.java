@@ -47,7 +47,9 @@ class PageRebuildIT {
             page.open(group.others(leader).getFirst(), "#/clusters/orders");
             page.awaitText("[data-server='" + replica + "']", "replicating");
 
-            leader.post("/v1/clusters/orders/rebuild", Map.of("server", replica, "discardSchemas", List.of("reports")))
+            leader.post(
+                            "/v1/clusters/orders/rebuild",
+                            Map.of("server", replica, "discardErrant", true, "discardSchemas", List.of("reports")))
                     .orThrow();
 
             page.awaitText("#condition", "rebuild-stalled", "nothing was erased", "access denied for user backup");

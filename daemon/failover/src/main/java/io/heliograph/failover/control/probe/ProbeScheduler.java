@@ -50,9 +50,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes the servers of all monitored clusters, and keeps the last result of each: the published master at least every second,
- * replicas less often, and all servers of a cluster that has just changed five times a second. With thousands of
- * clusters the intervals grow, and the first node that notices a change tells the others.
+ * Probes the servers of all monitored clusters, and keeps the last result of each: the published master at least every
+ * second, replicas less often, and all servers of a cluster that has just changed five times a second. With thousands
+ * of clusters the intervals grow, and the first node that notices a change tells the others.
  *
  * <p>Each cluster has a <em>turn</em> every one to three seconds, in which its due servers are probed. An unstable
  * cluster is also probed between its turns, but the more of them there are, the less often: see {@link #minInterval}.

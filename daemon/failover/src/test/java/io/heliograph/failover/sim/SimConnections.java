@@ -196,6 +196,7 @@ final class SimConnections {
 
     /** On MariaDB, this waits behind the second of two commits that have no ACK. */
     void readPurged(SimServer server, Consumer<Outcome<GtidSet>> done) {
+        server.purgedReads++;
         Runnable timeOut =
                 () -> process.run(() -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
         Runnable read = () -> process.run(() -> inspect(server, SimServer::purged, done));

@@ -379,6 +379,9 @@ public final class SimServer {
     /** How many transactions it has discarded with its relay log while its source was down. */
     public int discardedWithoutSource;
 
+    /** How often a node has logged in to read its purged GTIDs. */
+    public int purgedReads;
+
     private String committingClient = "";
 
     private @Nullable Map<String, String> settings;

@@ -14,7 +14,6 @@ import io.heliograph.failover.control.probe.ProbeScheduler;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Context;
 import io.heliograph.failover.control.step.Guard;
-import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.detect.PromotionDetector;
 import io.heliograph.failover.detect.PromotionDetector.Detection;
@@ -173,7 +172,7 @@ public final class Monitor {
         planner.adaptTo(contact);
         context.setContact(contact);
         noteChanges(round.value());
-        clusters.values().forEach(progress -> progress.isAboutToTimeOut = false);
+
         requested.forEach((alias, cluster) -> {
             Progress progress = clusters.get(alias);
             // skip a cluster that has changed since the nodes were asked
@@ -278,10 +277,7 @@ public final class Monitor {
         Duration silence = isMasterDead && view != null
                 ? new Witnesses(cluster, view).silence().orElse(null)
                 : null;
-        long timeout = cluster.policy().timing().effectiveStallTimeoutMillis();
-        progress.isAboutToTimeOut = silence != null
-                && silence.toMillis() < timeout
-                && silence.plus(WorkQueue.TICK).toMillis() >= timeout;
+
         // a waiting failover keeps its place, but begins only after a round with fresh evidence
         if (isLate && context.failovers().isWaiting(cluster.alias())) {
             progress.isOutdated = true;

@@ -85,9 +85,6 @@ final class Progress {
     @Nullable
     Moment examinationEndedAt;
 
-    /** Whether the replicas' next probes may complete the stall timeout. */
-    boolean isAboutToTimeOut;
-
     Streak masterDead = new Streak();
     /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
     @Nullable

@@ -33,9 +33,6 @@ final class RoundPlanner {
     /** The same for {@link #URGENT_PERIOD} after a change, while the probes are frequent enough. */
     private static final Duration URGENT_INTERVAL = INTERVAL.dividedBy(3);
 
-    /** The same in the last tick before a silent master is replaced. */
-    private static final Duration FINAL_INTERVAL = Duration.ofMillis(10);
-
     private static final Duration URGENT_PERIOD = Duration.ofSeconds(10);
 
     /** Between two rounds of a follower, which only shows the conditions. */
@@ -195,11 +192,6 @@ final class RoundPlanner {
                                 // the leader reads such servers itself, and rounds would only delay that
                                 && !each.cluster.isChangingMaster()
                                 && probes.resultInterval(each.cluster.alias()).compareTo(INTERVAL) < 0));
-        if (!isUrgent || context.waitingFailovers() > 0) {
-            return INTERVAL;
-        }
-        return probes.areFewUnstable() && clusters.values().stream().anyMatch(each -> each.isAboutToTimeOut)
-                ? FINAL_INTERVAL
-                : URGENT_INTERVAL;
+        return isUrgent && context.waitingFailovers() == 0 ? URGENT_INTERVAL : INTERVAL;
     }
 }

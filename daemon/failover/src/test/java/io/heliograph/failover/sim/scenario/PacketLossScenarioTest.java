@@ -53,6 +53,20 @@ class PacketLossScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_replica_is_down_meanwhile_then_the_master_stays_too() {
+        start(Setup.semiSync(MYSQL, 3));
+        last.kill();
+        sim.run(60_000);
+        Runnable heal = losePackets();
+
+        expectNoFailover(25_000);
+        heal.run();
+
+        expectNoFailover(15_000);
+        assertThat(liveness.isServed()).isTrue();
+    }
+
+    @Test
     void when_the_greetings_get_lost_too_then_the_earlier_ones_still_count() {
         start(Setup.semiSync(MARIADB, 3));
         losePackets();

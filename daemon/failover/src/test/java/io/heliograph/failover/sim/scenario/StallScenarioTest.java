@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;
+import io.heliograph.failover.sim.SimNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,6 +82,23 @@ class StallScenarioTest extends Scenario {
         assertThat(db2.locksTaken()).isEqualTo(before + 1);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_master_dies_then_purged_gtids_are_read_only_if_a_replica_may_lack_them(boolean isReplicaBehind) {
+        start(Setup.semiSync(MYSQL, 3));
+        if (isReplicaBehind) {
+            last.stopReceiver();
+            sim.run(300);
+        }
+        int before = db2.purgedReads;
+
+        db1.kill();
+        sim.expect(
+                "a promotion", 10_000, () -> sim.master() != db1 && sim.master().isWritable());
+
+        assertThat(db2.purgedReads > before).isEqualTo(isReplicaBehind);
+    }
+
     @Test
     void when_the_master_dies_during_a_pause_then_the_leader_takes_no_lock() {
         start(Setup.semiSync(MYSQL, 3));
@@ -123,6 +142,33 @@ class StallScenarioTest extends Scenario {
 
         expectNoFailover(3_000);
         sim.expect("the failover starts", 200, () -> sim.cluster().reparentOrNull() != null);
+    }
+
+    /** Waiting for a tick would add 90 ms on MariaDB, whose replicas decide, and 25 ms on MySQL, where the nodes do. */
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", 3250", MYSQL + ", 3075"})
+    void when_the_stall_timeout_ends_between_two_ticks_then_the_failover_does_not_wait_for_the_next(
+            String version, long maxMeanMillis) {
+        LongSummaryStatistics untilFailover = new LongSummaryStatistics();
+        for (int phaseMillis = 0; phaseMillis < 1_000; phaseMillis += 110) {
+            start(Setup.semiSync(version, 3));
+            for (SimNode node : sim.nodes) { // shifts their ticks against each other
+                node.freeze();
+                sim.run(130);
+                node.thaw();
+            }
+            sim.run(5_000 + phaseMillis);
+            long frozenAt = sim.now();
+
+            db1.freeze();
+
+            expectNoFailover(3_000);
+            while (sim.cluster().reparentOrNull() == null && sim.now() < frozenAt + 4_000) {
+                sim.run(1);
+            }
+            untilFailover.accept(sim.now() - frozenAt);
+        }
+        assertThat(untilFailover.getAverage()).isLessThan(maxMeanMillis);
     }
 
     @ParameterizedTest

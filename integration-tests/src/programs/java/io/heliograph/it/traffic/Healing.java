@@ -4,6 +4,8 @@ import io.heliograph.it.traffic.Application.Acknowledged;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -108,12 +110,7 @@ final class Healing implements Endurance.Steps {
 
     private void loseMaster() throws IOException, SQLException {
         DataCentre old = endurance.master();
-        long from = Application.now();
-        switch (fault) {
-            case KILLED -> supervisor.kill(old.database());
-            case HUNG -> old.database().process().pause();
-            default -> old.disk().slowDisk(Duration.ofDays(1));
-        }
+        long from = breakDatabaseOf(old);
         endurance.awaitNewMasterIn(old);
         Application client = clients.get(endurance.master().number() - 1);
         measure(from, client, centres);
@@ -138,6 +135,19 @@ final class Healing implements Endurance.Steps {
                 endurance.master().number(),
                 true,
                 OptionalLong.empty()));
+    }
+
+    /** Returns when the fault began. */
+    private long breakDatabaseOf(DataCentre centre) throws IOException {
+        long from = Application.now();
+        switch (fault) {
+            case KILLED -> supervisor.kill(centre.database());
+            case HUNG ->
+                from = ChronoUnit.MICROS.between(
+                        Instant.EPOCH, centre.database().process().pause());
+            default -> centre.disk().slowDisk(Duration.ofDays(1));
+        }
+        return from;
     }
 
     private void loseRoute() {

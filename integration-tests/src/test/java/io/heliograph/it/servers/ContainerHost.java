@@ -3,6 +3,7 @@ package io.heliograph.it.servers;
 import com.github.dockerjava.api.DockerClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -95,8 +96,10 @@ final class ContainerHost implements ServerHost {
     }
 
     @Override
-    public void pause() {
+    public Instant pause() {
+        Instant before = Instant.now();
         docker().pauseContainerCmd(container.getContainerId()).exec();
+        return before;
     }
 
     @Override

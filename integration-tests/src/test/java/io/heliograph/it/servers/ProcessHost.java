@@ -6,6 +6,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -111,13 +113,16 @@ public final class ProcessHost implements ServerHost {
     }
 
     @Override
-    public void pause() {
+    public Instant pause() {
+        // finding the process and starting a shell take up to 50 ms, so the shell reads the clock
+        String micros = Commands.run(List.of("bash", "-c", "echo ${EPOCHREALTIME/[.,]/}; kill -STOP " + pid()));
         List<ProcessHandle> all = tree();
         Commands.signal("STOP", all);
         Awaitility.await("stop of " + command.get(0))
                 .atMost(EXIT_TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .until(() -> all.stream().noneMatch(ProcessHost::hasRunningThreads));
+        return Instant.EPOCH.plus(Long.parseLong(micros.strip()), ChronoUnit.MICROS);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.heliograph.it.servers;
 
 import io.heliograph.testing.Patience;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -62,9 +63,9 @@ public abstract sealed class RealServer implements AutoCloseable
         startAndWait();
     }
 
-    /** Sends SIGSTOP: the server hangs, and its connections stay open. */
-    public void pause() {
-        host.pause();
+    /** Sends SIGSTOP, and returns when: the server hangs, and its connections stay open. */
+    public Instant pause() {
+        return host.pause();
     }
 
     /** Sends SIGCONT. */

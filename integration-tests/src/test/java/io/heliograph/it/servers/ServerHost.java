@@ -1,5 +1,7 @@
 package io.heliograph.it.servers;
 
+import java.time.Instant;
+
 /** Runs a server as a process of this machine or in a container. */
 interface ServerHost {
     /** Starts the server, with its old data if any. Does not wait until it responds. */
@@ -8,7 +10,8 @@ interface ServerHost {
     /** Kills the server without a shutdown. */
     void kill();
 
-    void pause();
+    /** Returns the last instant at which the server is known to have run. */
+    Instant pause();
 
     void resume();
 

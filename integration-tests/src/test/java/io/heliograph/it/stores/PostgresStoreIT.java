@@ -5,7 +5,7 @@ import io.heliograph.it.servers.RealServer;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class PostgresStoreIT extends SqlStoreContract {
 
     private final PostgresServer database = PostgresServer.start();

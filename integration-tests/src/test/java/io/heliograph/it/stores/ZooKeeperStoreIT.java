@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 @Tag("current-servers")
 class ZooKeeperStoreIT extends ServerStoreContract {
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Responses that are within the read limit, but need many times their size in memory. */
-@Tag("ci")
+@Tag("stores")
 @ExtendWith(SmallHeap.class)
 class HostileEtcdTest {
     private static final Duration TIMEOUT = Patience.seconds(20);

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A server that speaks ZooKeeper's protocol, and tries to fill the client's heap. */
-@Tag("ci")
+@Tag("stores")
 @ExtendWith(SmallHeap.class)
 class HostileZooKeeperTest {
     private static final Duration TIMEOUT = Patience.seconds(20);

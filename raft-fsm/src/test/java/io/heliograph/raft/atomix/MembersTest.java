@@ -35,7 +35,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** How nodes become members and stop being members, and what an empty one must not do. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("ci")
+@Tag("raft")
 class MembersTest {
 
     private static final Duration LIMIT = Patience.seconds(5);

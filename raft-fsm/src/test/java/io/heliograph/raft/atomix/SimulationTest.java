@@ -108,7 +108,7 @@ class SimulationTest {
     }
 
     /** Otherwise, a seed could not be repeated. */
-    @Tag("ci")
+    @Tag("raft")
     @Test
     void when_a_seed_is_repeated_then_the_same_events_happen() throws Exception {
         for (long seed = 1; seed <= 20; seed++) {

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /** Rejected connections between nodes, with and without TLS: both logs name the reason. */
 @Isolated("captures the log of the whole JVM")
-@Tag("ci")
+@Tag("raft")
 class MutualTlsTest {
 
     @TempDir

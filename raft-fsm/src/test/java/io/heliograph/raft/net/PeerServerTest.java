@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Unknown peers at the Raft port, which must not disturb members. */
-@Tag("ci")
+@Tag("raft")
 class PeerServerTest {
 
     private static final Duration HANDSHAKE = Duration.ofMillis(Handshake.TIMEOUT_MILLIS);

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
 
 /** {@code heliograph debug}. Every secret that the test chooses contains {@code PLANTED}. */
 @Isolated("a node sets the log level of the process")
-@Tag("ci")
+@Tag("interfaces")
 class DebugCommandTest {
 
     private static final String SETTINGS = """

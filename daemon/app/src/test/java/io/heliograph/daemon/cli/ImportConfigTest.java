@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code heliograph import-config}. */
-@Tag("ci")
+@Tag("interfaces")
 class ImportConfigTest {
 
     private static final String EVERYTHING = """

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What dc1 reports about the Consul of dc3. The fixture dates its changes to 1970, so they are overdue. */
-@Tag("ci")
+@Tag("interfaces")
 class OldMastersTest {
 
     private final FakeStore consul = new FakeStore();

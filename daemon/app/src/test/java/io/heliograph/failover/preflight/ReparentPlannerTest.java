@@ -52,7 +52,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow.
  */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("ci")
+@Tag("ha")
 class ReparentPlannerTest {
 
     private static final Duration SOON = Patience.seconds(20);
@@ -230,7 +230,6 @@ class ReparentPlannerTest {
     }
 
     /** A failover can wait for the backlog, but a switchover would block applications meanwhile. */
-    @Tag("slow")
     @Test
     void when_the_replicas_lag_then_a_switchover_is_blocked_but_automatic_failover_can_be_enabled() {
         two.isSlow = true;

@@ -69,14 +69,14 @@ class HostileConfigurationTest {
         }
     }
 
-    @Tag("ci")
+    @Tag("interfaces")
     @ParameterizedTest
     @EnumSource
     void when_a_document_is_hostile_then_loading_ends_soon(HostileDocument document) throws Exception {
         expectAnswer(document.bytes(), document.name());
     }
 
-    @Tag("ci")
+    @Tag("interfaces")
     @Test
     void when_a_key_has_a_value_of_another_type_then_it_is_loaded_or_reported() throws Exception {
         List<Object> odd = List.of(

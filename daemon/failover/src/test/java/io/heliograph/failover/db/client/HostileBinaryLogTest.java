@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A save ends, with its cause and without a file, whatever a server sends as its binary log. */
-@Tag("ci")
+@Tag("ha")
 @SuppressWarnings("NullAway.Init")
 class HostileBinaryLogTest {
     private static final String ORIGIN = "00000000-0000-0000-0000-000000000000";

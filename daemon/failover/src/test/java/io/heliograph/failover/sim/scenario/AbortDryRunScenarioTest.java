@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the dry run of an abort with what the leader does after the abort. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class AbortDryRunScenarioTest extends Scenario {
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * An operator who takes only safe steps gets the cluster back, and loses no write. {@link Promises} checks each step.
  */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class AdviceScenarioTest extends Scenario {
 

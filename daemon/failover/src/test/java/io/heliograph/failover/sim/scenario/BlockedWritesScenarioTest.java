@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A master responds, but commits nothing. Its cluster has been steady, so that it is probed only once a second. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class BlockedWritesScenarioTest extends Scenario {
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications use all connections of a server. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class FullServerScenarioTest extends Scenario {
 

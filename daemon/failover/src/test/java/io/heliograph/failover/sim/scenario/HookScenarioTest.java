@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The hooks in switchovers and failovers. {@link SimHooks} checks their order throughout. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class HookScenarioTest extends Scenario {
 

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data centres and replicas that do not come back, or only much later. */
 @Tag("simulation")
-@Tag("ci")
+@Tag("ha")
 class LastingFaultsScenarioTest extends Scenario {
 
     private List<String> members() {
@@ -377,7 +377,6 @@ class LastingFaultsScenarioTest extends Scenario {
         return IntStream.range(0, 32);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @MethodSource("calls")
     void when_a_vanished_replica_regains_the_old_master_during_a_failover_then_no_loss_is_hidden(int call) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers in maintenance, and the set of semi-sync replicas. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class MaintenanceScenarioTest extends Scenario {
 

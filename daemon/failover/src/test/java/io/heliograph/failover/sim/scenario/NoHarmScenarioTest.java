@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults of the nodes and of their network do not harm a healthy cluster, and a common cause harms only a few. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class NoHarmScenarioTest extends Scenario {
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@link FailoverPlan} for the second failover of a cluster whose first master is still dead. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class PlanScenarioTest extends Scenario {
 

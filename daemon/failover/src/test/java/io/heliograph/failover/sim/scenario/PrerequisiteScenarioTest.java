@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a violated prerequisite rules out, and what it leaves alone. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class PrerequisiteScenarioTest extends Scenario {
 

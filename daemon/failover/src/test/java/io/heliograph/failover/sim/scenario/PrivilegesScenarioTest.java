@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Privileges and passwords that stop working after automatic failover was turned on. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class PrivilegesScenarioTest extends Scenario {
 

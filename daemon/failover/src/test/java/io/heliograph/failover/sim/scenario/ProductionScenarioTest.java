@@ -188,7 +188,7 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_busy_master_is_far_from_its_candidate_then_the_switchover_completes(String version) {
         startWithDb2AsMaster(Setup.asynchronous(version, 3));
@@ -203,7 +203,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_candidate_is_few_transactions_but_seconds_behind_then_the_master_is_never_demoted() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -215,7 +215,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_candidate_catches_up_in_time_then_its_lag_is_measured_again() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -227,7 +227,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_candidate_catches_up_just_before_the_timeout_then_the_master_is_never_demoted() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -240,7 +240,7 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @CsvSource({MARIADB + ",2000", MYSQL + ",2000", MYSQL + ",8000"})
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_new_master_waits_for_its_replica_then_the_reported_outage_includes_that(String version, long delay) {
         startWithDb2AsMaster(Setup.semiSync(version, 3));
@@ -257,7 +257,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_spare_replica_is_repointed_slowly_then_the_reported_outage_does_not_include_that() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
@@ -269,7 +269,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_strict_master_gets_no_replica_then_the_outage_is_a_lower_bound() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3).strict());
@@ -282,7 +282,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_master_with_hanging_commits_is_replaced_then_the_outage_is_a_lower_bound() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -297,7 +297,7 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_large_transaction_is_in_transit_then_any_leader_keeps_the_protection_and_raises_no_alarm(
             String version) {
@@ -316,7 +316,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_replica_hangs_during_a_large_transaction_then_the_master_commits_alone() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
@@ -328,7 +328,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_transfer_never_ends_then_the_master_commits_alone() {
         startWithDb2AsMaster(Setup.semiSync(MARIADB, 3));
@@ -339,7 +339,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_fence_of_a_manual_failover_hangs_then_the_status_offers_to_force_it() {
         startWithDb2AsMaster(Setup.asynchronous(MARIADB, 3));
@@ -354,7 +354,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_new_master_needs_no_ack_then_the_outage_ends_with_its_promotion() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -367,7 +367,7 @@ class ProductionScenarioTest extends Scenario {
 
     /** MySQL responds with an error while it shuts down. */
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_a_probe_of_a_replica_gets_an_error_then_that_is_a_condition_only_outside_its_maintenance() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
@@ -381,7 +381,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_old_master_refuses_only_the_admin_login_then_the_timeline_does_not_say_that_it_stopped_responding() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
@@ -398,7 +398,7 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_the_disk_fills_up_during_a_large_transaction_then_the_blocked_writes_are_shown() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
@@ -412,7 +412,7 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    @Tag("ci")
+    @Tag("ha")
     @Tag("simulation")
     void when_replicas_are_probed_rarely_then_no_node_takes_a_large_transaction_for_blocked_writes(String version) {
         Setup setup = Setup.semiSync(version, 3);

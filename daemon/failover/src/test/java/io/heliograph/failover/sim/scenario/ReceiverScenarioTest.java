@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The receiver of the last server makes ten attempts to connect, one a second. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class ReceiverScenarioTest extends Scenario {
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code heliograph unsafe accept-data} for a replica that has committed errant transactions. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class RepairScenarioTest extends Scenario {
 
@@ -81,7 +81,6 @@ class RepairScenarioTest extends Scenario {
         expectMaster(other);
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, STRICT, MYSQL})
     void when_anything_crashes_during_a_repair_then_it_still_completes(String kind) {

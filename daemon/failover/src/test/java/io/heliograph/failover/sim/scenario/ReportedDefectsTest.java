@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combinations of features that went wrong on real servers before the controller replaced the executor. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class ReportedDefectsTest extends Scenario {
 
@@ -374,7 +374,6 @@ class ReportedDefectsTest extends Scenario {
                 .containsExactly(db2.address());
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ", nothing",

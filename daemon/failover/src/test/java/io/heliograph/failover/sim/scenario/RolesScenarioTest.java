@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Life after a failover, and what the leader leaves to the operator. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class RolesScenarioTest extends Scenario {
 

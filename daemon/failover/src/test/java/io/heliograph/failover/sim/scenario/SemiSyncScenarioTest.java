@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The semi-sync set, and what happens to commits while replicas come and go. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class SemiSyncScenarioTest extends Scenario {
 

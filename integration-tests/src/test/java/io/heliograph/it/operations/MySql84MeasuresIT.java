@@ -2,6 +2,7 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Operation;
@@ -65,6 +66,40 @@ class MySql84MeasuresIT extends MeasuresContract {
 
         servers.eventually(
                 () -> assertThat(servers.inspect(1, new Inspection.IsSending())).isTrue());
+    }
+
+    @Test
+    void when_a_replica_has_only_half_a_transaction_left_then_its_applier_outlasts_the_repointing() {
+        String applier = "select thread_id from performance_schema.replication_applier_status_by_worker";
+        execute(1, new Operation.SetSemiSync(false));
+        servers.run(1, "create table halves (b longblob)");
+        servers.eventually(() ->
+                assertThat(servers.read(2).executed()).isEqualTo(servers.read(1).executed()));
+        var workers = servers.run(2, applier);
+        servers.freeze(2);
+        servers.run(
+                1,
+                "insert into halves with recursive n(i) as (select 1 union all select i + 1 from n where i < 500)"
+                        + " select repeat('x', 100000) from n");
+        servers.freeze(1);
+        try {
+            servers.thaw(2);
+            servers.eventually(() -> assertThat(
+                            servers.run(2, "select 1 from information_schema.innodb_trx where trx_rows_modified > 0"))
+                    .isNotEmpty());
+            execute(2, new Operation.StopReceiver(false));
+        } finally {
+            servers.thaw(1);
+        }
+        assertThat(servers.read(2).isDrained()).isTrue();
+        assertThat(servers.read(2).executed()).isNotEqualTo(servers.read(1).executed());
+
+        execute(2, new Operation.Repoint(servers.address(1), GtidSet.NONE, Operation.Acks.ON, true, true));
+
+        servers.eventually(
+                () -> assertThat(servers.run(2, "select 1 from halves")).hasSize(500));
+        assertThat(servers.run(2, applier)).isEqualTo(workers);
+        assertThat(servers.read(2).isReplicating()).isTrue();
     }
 
     private void fenceForGood() {

@@ -118,7 +118,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether a replica discards its relay log when a thread starts after both were stopped. */
     public abstract boolean discardsRelayLogOnStart();
 
-    /** Whether the heartbeat period and the retry interval can be changed while the applier runs. */
+    /** Whether the receiver's options, such as its source and heartbeat period, can change while the applier runs. */
     public abstract boolean changesOptionsWhileApplying();
 
     /**

@@ -281,7 +281,8 @@ public final class MySqlAdmin implements AutoCloseable {
         }
         TestChannel.removal(admin.flavor()).forEach(admin.session()::post);
         boolean hasClients = wasMaster && !fencing.disconnectClients(TIMEOUT);
-        if (!wasMaster) {
+        boolean keepsApplier = !wasMaster && canKeepApplier(now, repoint, source);
+        if (!wasMaster && !keepsApplier) {
             stopReplication(admin);
         }
         GtidSet needed = admin.refresh().retrieved().subtract(repoint.errant());
@@ -320,7 +321,9 @@ public final class MySqlAdmin implements AutoCloseable {
             options.addAll(flavor.firstSourceOptions());
         }
         admin.change(flavor.changeSource(options, ""));
-        if (flavor.blocksLoginsUntilAck()
+        if (keepsApplier) {
+            start(true, false);
+        } else if (flavor.blocksLoginsUntilAck()
                 && repoint.acks() == Operation.Acks.ON
                 && repoint.startsReceiver()
                 && repoint.startsApplier()) {
@@ -333,6 +336,20 @@ public final class MySqlAdmin implements AutoCloseable {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
             fencing.disconnectClients(STATEMENT_TIMEOUT);
         }
+    }
+
+    /**
+     * Whether its applier is idle, and may keep running. Restarting MySQL's workers delays the first ACK, and a relay
+     * log that has been applied need not be discarded.
+     */
+    private static boolean canKeepApplier(ServerStatus replica, Operation.Repoint repoint, ServerStatus source) {
+        return replica.flavor().changesOptionsWhileApplying()
+                && repoint.startsReceiver()
+                && repoint.startsApplier()
+                && replica.sources().stream().allMatch(each -> each.isApplying() && !each.isStarted())
+                && replica.isDrained()
+                && source.executed().contains(replica.retrieved())
+                && replica.ownMissingFrom(source).isEmpty();
     }
 
     /** Uses a connection of its own: the source's admin connection may be waiting for this server's semi-sync ACK. */

@@ -139,7 +139,7 @@ final class TokenCommand implements Callable<Integer> {
                 throw CliException.usage(String.valueOf(e.getMessage()));
             }
             try {
-                Tokens.checkClusters(given, clusters);
+                Tokens.checkClustersOfNewToken(given, clusters);
             } catch (IllegalArgumentException e) {
                 throw CliException.usage("--cluster " + e.getMessage());
             }

@@ -78,6 +78,18 @@ class TokenCommandTest {
     }
 
     @Test
+    void when_a_reader_is_limited_to_clusters_then_the_command_is_rejected_but_an_existing_file_opens()
+            throws Exception {
+        token("create", "team", "--role", "read", "--cluster", "orders")
+                .expectFailure(ExitCodes.USAGE, "--cluster cannot limit the role read");
+        assertThat(file()).doesNotExist();
+
+        token("create", "team", "--role", "write", "--cluster", "orders");
+        Files.writeString(file(), Files.readString(file()).replace("role: write", "role: read"));
+        assertThat(token("list").exitCode()).isZero();
+    }
+
+    @Test
     void when_no_tokens_file_is_named_then_the_group_gets_the_token() throws Exception {
         try (TestNode node = TestNode.alone()) {
             String url = "http://127.0.0.1:" + node.port();

@@ -68,6 +68,14 @@ public record Tokens(Map<String, Token> tokens, Map<String, Caller> certificates
         }
     }
 
+    /** As {@link #checkClusters}, but also refuses a limit that would have no effect. */
+    public static void checkClustersOfNewToken(Role role, List<String> clusters) {
+        checkClusters(role, clusters);
+        if (role == Role.READ && !clusters.isEmpty()) {
+            throw new IllegalArgumentException("cannot limit the role read, because every token reads all clusters");
+        }
+    }
+
     private static boolean isClusterPattern(String text) {
         String alias = text.endsWith("*") ? text.substring(0, text.length() - 1) : text;
         try {

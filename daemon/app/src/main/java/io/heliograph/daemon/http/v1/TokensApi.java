@@ -157,7 +157,7 @@ public final class TokensApi {
         Role role = body.role();
         List<String> clusters = Fields.orEmpty(body.clusters());
         Fields.valid("clusters", " ", () -> {
-            Tokens.checkClusters(role, clusters);
+            Tokens.checkClustersOfNewToken(role, clusters);
             return clusters;
         });
         long now = clock.millis();

@@ -16,6 +16,7 @@ final class Application implements AutoCloseable {
     /** Id of the application that uses no proxy; those behind a proxy have the number of their data centre. */
     static final int DIRECT = 0;
 
+    private static final Duration BESIDE_PAUSE = Duration.ofMillis(40);
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
     private static final int READ_ONLY_ERROR = 1290;
     private static final String INSERT = "insert into traffic values (?, ?, @@server_id, ?,"
@@ -79,12 +80,12 @@ final class Application implements AutoCloseable {
      * keeps its connection while the server is read-only.
      */
     static Application beside(DataCentre server) {
-        return beside(server.number(), server);
+        return beside(server.number(), server, BESIDE_PAUSE);
     }
 
-    static Application beside(int id, DataCentre server) {
-        Duration pause = Duration.ofMillis(40);
-        return new Application(id, directUrl(server), pause, pause, true, Duration.ZERO);
+    /** @param retryPause after a refusal; half of it adds to each outage that this application measures */
+    static Application beside(int id, DataCentre server, Duration retryPause) {
+        return new Application(id, directUrl(server), BESIDE_PAUSE, retryPause, true, Duration.ZERO);
     }
 
     /** Starts an application with MySQL's own driver. A timeout of zero means none. */
@@ -124,8 +125,7 @@ final class Application implements AutoCloseable {
                     insert.setInt(1, id);
                     insert.setInt(2, ++number);
                     insert.setLong(3, now());
-                    execute(insert, number);
-                    Thread.sleep(pauseMillis);
+                    Thread.sleep(execute(insert, number) ? pauseMillis : retryMillis);
                 }
             } catch (SQLException e) {
                 pause();
@@ -135,16 +135,19 @@ final class Application implements AutoCloseable {
         }
     }
 
-    private void execute(PreparedStatement insert, int number) throws SQLException {
+    /** Returns false if the server is read-only. */
+    private boolean execute(PreparedStatement insert, int number) throws SQLException {
         try {
             insert.executeUpdate();
             synchronized (acknowledged) {
                 acknowledged.add(new Acknowledged(number, now()));
             }
+            return true;
         } catch (SQLException e) {
             if (!waitsWhileReadOnly || e.getErrorCode() != READ_ONLY_ERROR) {
                 throw e;
             }
+            return false;
         }
     }
 

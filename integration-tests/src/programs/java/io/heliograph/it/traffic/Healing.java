@@ -39,6 +39,7 @@ final class Healing implements Endurance.Steps {
     }
 
     private static final int FIRST_CLIENT_ID = 10;
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(10);
 
     /** After a change, the nodes probe more often for a while, which would flatter the next round. */
     private static final Duration IDLE_TIME = Duration.ofSeconds(10);
@@ -75,7 +76,8 @@ final class Healing implements Endurance.Steps {
     public void run() throws IOException, SQLException {
         centres.stream()
                 .filter(centre -> !centre.databases().isEmpty())
-                .forEach(centre -> clients.add(Application.beside(FIRST_CLIENT_ID + centre.number(), centre)));
+                .forEach(centre ->
+                        clients.add(Application.beside(FIRST_CLIENT_ID + centre.number(), centre, RETRY_PAUSE)));
         clients.forEach(endurance::add);
         if (fault == Fault.DISK) {
             // MariaDB releases the whole group of a commit that a driver has cancelled

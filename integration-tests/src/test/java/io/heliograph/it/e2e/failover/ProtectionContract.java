@@ -266,7 +266,7 @@ abstract class ProtectionContract {
         heliograph("pause orders --for 10m");
         stopReplicationAndExpectItToStay(2);
         heliograph("resume orders");
-        heliograph("maintenance " + servers.address(2) + " --for 10m");
+        heliograph("maintenance " + servers.address(2) + " --for 10m --force"); // it is the last one to send ACKs
         stopReplicationAndExpectItToStay(2);
         assertNoWriteIsLost();
     }

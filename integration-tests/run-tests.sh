@@ -80,7 +80,7 @@ case "$suite" in
     integration_tags=quick
     ;;
   ci)
-    servers=(consul zookeeper etcd mariadb postgresql mysql-8.4 chromium promtool openssl)
+    servers=(consul zookeeper etcd mariadb mysql-8.4 chromium promtool openssl)
     unit_tags='(ci | random) & !quick & !slow'
     integration_tags='ci & !quick'
     ;;
@@ -279,14 +279,13 @@ build_step() {
 }
 
 compile() {
-  local profile=(-P '!lint') jvm=
+  local profile=(-P '!lint')
   if [ "$lint" = yes ]; then
     # The compiler uses one core, so the format check runs beside it.
     lane maven format -Denforcer.skip validate
     profile=(-Dspotless.check.skip "-Dlint.exempt=$(paste -sd '|' "$root/.ci/lint-exempt")")
-    jvm=-XX:TieredStopAtLevel=4 # the linters run for long enough to gain from the optimizing compiler
   fi
-  MAVEN_OPTS="$jvm ${MAVEN_OPTS:-}" build_step compile "${profile[@]}" -DskipTests test
+  build_step compile "${profile[@]}" -DskipTests test
   await_lanes
   [ "$maven_failed" = no ] || abort "the format check failed"
 }

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Very large responses, and responses without an end, for the stores that speak HTTP. */
-@Tag("ci")
+@Tag("stores")
 class HostileResponsesTest {
     private static final Owner OWNER = new Owner("orders");
     private static final Duration TIMEOUT = Patience.seconds(30);

@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("ha")
 class MariaDbOperationsIT extends MariaDbOperationContract {
 
     @Override

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class MariaDbStoreIT extends SqlStoreContract {
 
     static final String OLD_COLUMNS =

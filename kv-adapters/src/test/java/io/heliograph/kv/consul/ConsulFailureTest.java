@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An agent that hangs, is down or responds too slowly. */
-@Tag("ci")
+@Tag("stores")
 class ConsulFailureTest {
 
     private static final Duration TIMEOUT = Duration.ofMillis(1500);

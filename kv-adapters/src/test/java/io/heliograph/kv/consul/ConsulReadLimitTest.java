@@ -78,7 +78,7 @@ class ConsulReadLimitTest {
         assertThat(sent).isLessThan(20 << 20);
     }
 
-    @Tag("ci")
+    @Tag("stores")
     @Test
     void when_other_applications_fill_the_prefix_then_keys_can_still_be_read_and_written() throws Exception {
         for (int i = 0; i < 2000; i++) {

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Blocking queries, with the responses of a Consul whose snapshot is restored. */
-@Tag("ci")
+@Tag("stores")
 class ConsulWatchTest {
 
     /**

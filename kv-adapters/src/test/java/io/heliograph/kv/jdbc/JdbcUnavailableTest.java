@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Tag("ci")
+@Tag("stores")
 class JdbcUnavailableTest {
 
     /** PostgreSQL's driver rounds up to seconds. */

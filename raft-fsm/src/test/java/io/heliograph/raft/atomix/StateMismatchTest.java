@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three nodes have applied one command. Then the state of one of them changes. */
-@Tag("ci")
+@Tag("raft")
 class StateMismatchTest {
 
     private Group group;

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real
  * servers.
  */
-@Tag("ci")
+@Tag("interfaces")
 class DoctorCommandTest {
 
     private static final String SQL = "generate sql orders --user helio --user repl";

@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ha")
 class ReparentIT extends ReparentFixture {
 
-    @Tag("ci")
     @Test
     void when_a_switchover_runs_then_no_write_is_lost_and_all_replicas_are_repointed() throws Exception {
         try (WritingApplication application = application()) {

@@ -56,7 +56,6 @@ class RestartsIT {
         return cluster.path("revision").asLong() & ((1L << 40) - 1);
     }
 
-    @Tag("ci")
     @Test
     void when_a_node_is_killed_after_failover_and_failback_then_its_consul_never_holds_the_older_master() {
         centres.register("back", OLD);

@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Sends messages to one real node in orders in which the library alone breaks a rule of Raft.
  */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("ci")
+@Tag("raft")
 class GuardTest {
 
     @TempDir

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The check of a reported master. */
-@Tag("ci")
+@Tag("interfaces")
 class PublishCheckTest {
 
     private FakeDatabase master;

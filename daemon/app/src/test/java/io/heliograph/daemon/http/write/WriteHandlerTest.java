@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Writes that wait for their delivery to three nodes. */
-@Tag("ci")
+@Tag("interfaces")
 class WriteHandlerTest {
 
     private static final Duration SOON = Patience.seconds(10);

@@ -152,7 +152,7 @@ class ProbeSchedulerTest {
     }
 
     /** One of two replicas has stopped, in each cluster. */
-    @Tag("ci")
+    @Tag("ha")
     @Test
     void when_hundreds_of_clusters_have_a_condition_then_their_servers_are_probed_no_more_often() {
         for (int i = 0; i < 300; i++) {
@@ -189,7 +189,7 @@ class ProbeSchedulerTest {
     }
 
     /** Healthy servers would time out if thousands of probes queued on an overloaded node. */
-    @Tag("ci")
+    @Tag("ha")
     @Test
     void when_servers_answer_slowly_then_few_probes_are_in_flight() {
         runFor(1);
@@ -213,7 +213,7 @@ class ProbeSchedulerTest {
     /** Otherwise, the first ones to be noticed keep the servers of other clusters from being probed at all. */
     @ParameterizedTest
     @CsvSource({"true, 2", "false, 1"})
-    @Tag("ci")
+    @Tag("ha")
     void when_a_thousand_masters_die_at_once_then_each_is_probed_less_often_than_a_single_one(
             boolean isLeader, int probesOfReplica) {
         node.setLeader(isLeader);
@@ -275,7 +275,7 @@ class ProbeSchedulerTest {
 
     /** Decisions ignore stale probe results. */
     @Test
-    @Tag("ci")
+    @Tag("ha")
     void when_hundreds_of_clusters_are_monitored_then_the_probes_of_one_with_a_condition_stay_fresh() {
         monitoring("stable", 300);
         node.restart();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** No client gives an unverified server its password or a file, whatever that server requests. */
-@Tag("ci")
+@Tag("ha")
 @SuppressWarnings("NullAway.Init")
 class HostileRequestsTest {
     private static final String SECRET = "s3cret";

@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Whatever a database server sends costs this node bounded resources, and does not delay the probes of other servers.
  */
-@Tag("ci")
+@Tag("ha")
 class HostileServerTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);

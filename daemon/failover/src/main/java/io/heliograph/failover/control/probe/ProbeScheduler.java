@@ -94,6 +94,9 @@ public final class ProbeScheduler implements Probes {
     /** For this long after a change, the node's reports mention it. */
     private static final Duration NEWS_PERIOD = Duration.ofSeconds(4);
 
+    /** A watched master's probe is overdue this long after twice the duration of the last one. */
+    private static final Duration OVERDUE_MARGIN = Duration.ofMillis(10);
+
     /** A {@link Query.ProbeNow} waits this long for the servers that it does not name. */
     private static final Duration REQUEST_GRACE = Duration.ofMillis(100);
 
@@ -128,6 +131,9 @@ public final class ProbeScheduler implements Probes {
 
         /** The {@link Result#at} of the last result other than {@code NOT_SENT}; null for none. */
         private @Nullable Moment concludedAt;
+
+        /** The duration of its last successful probe. */
+        private Duration latency = TICK;
 
         /** Whether the probe in flight has been found slow. */
         private boolean isSlow;
@@ -268,7 +274,7 @@ public final class ProbeScheduler implements Probes {
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
-    /** See {@link #awaitStallTimeout}. */
+    /** See {@link #watchMaster} and {@link #awaitStallTimeout}. */
     private final Map<Target, Moment> betweenTicks = new LinkedHashMap<>();
 
     /**
@@ -437,7 +443,10 @@ public final class ProbeScheduler implements Probes {
                 == nodes.headSet(settings.node()).size();
     }
 
-    /** A master's silence counts only from the first probe that it does not answer. */
+    /**
+     * A master's silence counts only from the first probe that it does not answer, and a MariaDB replica's from its own
+     * next probe. So the replicas are probed as soon as the answer is overdue.
+     */
     private void watchMaster(Cluster cluster) {
         RegisteredCluster registered = cluster.registered;
         Target master = targets.get(registered.master().address());
@@ -447,6 +456,11 @@ public final class ProbeScheduler implements Probes {
                 && !master.isUnreachable()
                 && !inFlight.containsKey(master)) {
             probeSoon(master);
+            Moment overdue =
+                    context.moment().plus(master.latency.multipliedBy(2).plus(OVERDUE_MARGIN));
+            cluster.servers.stream()
+                    .filter(each -> !each.equals(master))
+                    .forEach(each -> betweenTicks.put(each, overdue));
         }
     }
 
@@ -758,6 +772,10 @@ public final class ProbeScheduler implements Probes {
                 probeReplicasSoon(target);
             }
             target.identity = status;
+            target.latency = context.moment().since(sample.sent());
+            target.clusters.stream()
+                    .filter(cluster -> cluster.registered.master().address().equals(target.address))
+                    .forEach(cluster -> cluster.servers.forEach(betweenTicks::remove));
         }
         if (status != null || outcome.state() == Outcome.State.REFUSED) {
             context.work().onProbeLatency(context.moment().since(sample.sent()));

@@ -144,9 +144,12 @@ class StallScenarioTest extends Scenario {
         sim.expect("the failover starts", 200, () -> sim.cluster().reparentOrNull() != null);
     }
 
-    /** Waiting for a tick would add 90 ms on MariaDB, whose replicas decide, and 25 ms on MySQL, where the nodes do. */
+    /**
+     * On MariaDB, the replicas decide, and a tick would delay both their first and their last probe. On MySQL, the nodes
+     * decide.
+     */
     @ParameterizedTest
-    @CsvSource({MARIADB + ", 3250", MYSQL + ", 3075"})
+    @CsvSource({MARIADB + ", 3160", MYSQL + ", 3075"})
     void when_the_stall_timeout_ends_between_two_ticks_then_the_failover_does_not_wait_for_the_next(
             String version, long maxMeanMillis) {
         LongSummaryStatistics untilFailover = new LongSummaryStatistics();

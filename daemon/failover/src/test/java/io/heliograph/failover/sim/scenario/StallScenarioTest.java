@@ -145,8 +145,8 @@ class StallScenarioTest extends Scenario {
     }
 
     /**
-     * On MariaDB, the replicas decide, and a tick would delay both their first and their last probe. On MySQL, the nodes
-     * decide.
+     * On MariaDB, the replicas decide, and a tick would delay both their first and their last probe. On MySQL, the
+     * nodes decide.
      */
     @ParameterizedTest
     @CsvSource({MARIADB + ", 3160", MYSQL + ", 3075"})

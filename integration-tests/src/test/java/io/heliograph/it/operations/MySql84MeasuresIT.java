@@ -102,6 +102,26 @@ class MySql84MeasuresIT extends MeasuresContract {
         assertThat(servers.read(2).isReplicating()).isTrue();
     }
 
+    @Test
+    void when_a_lock_blocks_the_applier_then_the_repointed_replica_still_sends_acks() throws SQLException {
+        servers.run(1, "create table locked (n int)");
+        servers.eventually(() ->
+                assertThat(servers.read(2).executed()).isEqualTo(servers.read(1).executed()));
+        try (Connection _ = servers.hold(2, List.of("lock table locked read"))) {
+            servers.run(1, "insert into locked values (1)");
+            execute(2, new Operation.StopReceiver(false));
+            servers.read(1);
+
+            execute(2, new Operation.Repoint(servers.address(1), GtidSet.NONE, Operation.Acks.ON, true, true));
+
+            expectWrite();
+            assertThat(servers.read(2).isDrained()).isFalse();
+        }
+        servers.eventually(() ->
+                assertThat(servers.read(2).executed()).isEqualTo(servers.read(1).executed()));
+        assertThat(servers.run(2, "select n from locked")).containsExactly("1");
+    }
+
     private void fenceForGood() {
         execute(1, new Operation.Fence(true));
         execute(1, new Operation.PersistFence());

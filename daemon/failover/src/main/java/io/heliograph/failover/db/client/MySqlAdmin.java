@@ -339,15 +339,14 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Whether its applier is idle, and may keep running. Restarting MySQL's workers delays the first ACK, and a relay
-     * log that has been applied need not be discarded.
+     * Whether its applier may keep running, on a relay log that the new source would only send again. Restarting it
+     * delays the first ACK, and takes as long as any lock that it waits for.
      */
     private static boolean canKeepApplier(ServerStatus replica, Operation.Repoint repoint, ServerStatus source) {
         return replica.flavor().changesOptionsWhileApplying()
                 && repoint.startsReceiver()
                 && repoint.startsApplier()
                 && replica.sources().stream().allMatch(each -> each.isApplying() && !each.isStarted())
-                && replica.isDrained()
                 && source.executed().contains(replica.retrieved())
                 && replica.ownMissingFrom(source).isEmpty();
     }

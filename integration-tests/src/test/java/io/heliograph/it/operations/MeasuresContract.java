@@ -16,6 +16,7 @@ import io.heliograph.failover.db.client.ServerRequest;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -109,6 +110,19 @@ abstract class MeasuresContract {
     void expectOnlyOperatorsInitConnect() {
         servers.eventually(() ->
                 assertThat(servers.run(1, "select @@global.init_connect")).containsExactly(OPERATORS_INIT_CONNECT));
+    }
+
+    @Test
+    void when_a_master_is_fenced_then_only_the_connections_of_the_probes_stay() throws Exception {
+        Connection probe = servers.connectAs(READER, false);
+        Connection applicationWithThatUser = servers.connectAs(READER, true);
+        Connection application = servers.connectAs(APPLICATION, false);
+
+        servers.fenceAsNodeWithMonitor(READER);
+
+        assertThat(probe.isValid(5)).isTrue();
+        assertThat(applicationWithThatUser.isValid(5)).isFalse();
+        assertThat(application.isValid(5)).isFalse();
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.heliograph.failover.db.SourceTls;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.Logins;
+import io.heliograph.failover.db.client.MySqlAdmin;
 import io.heliograph.failover.db.client.MySqlInspector;
 import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.db.client.ServerError;
@@ -192,6 +193,25 @@ final class RealPair implements ServerPair {
     /** Another node's connections, which the caller must close. */
     static DatabaseProbe newNode() {
         return DatabaseProbe.mysql(LOGINS, LOGINS, Patience.seconds(2));
+    }
+
+    /** Fences server 1 as a node that probes with this user. */
+    void fenceAsNodeWithMonitor(String user) throws ServerError, IOException {
+        Logins monitor = _ -> new DatabaseLogin(user, MariaDbReplicas.PASSWORD, null, true);
+        try (DatabaseProbe node = DatabaseProbe.mysql(monitor, LOGINS, Patience.seconds(2));
+                MySqlAdmin admin = new MySqlAdmin(address(1), node, () -> null)) {
+            ServerStatus status = admin.status();
+            admin.execute(new Operation.Fence(), () -> true, _ -> status, _ -> SourceTls.unverified(false));
+        }
+    }
+
+    /** Connects to server 1 until the next {@link #reset}. */
+    Connection connectAs(String user, boolean selectsDatabase) throws SQLException {
+        String url = server(1).jdbcUrl();
+        Connection connection = Jdbc.connect(
+                selectsDatabase ? url : url.replaceFirst("(:[0-9]+/)\\w+", "$1"), user, MariaDbReplicas.PASSWORD);
+        held.add(connection);
+        return connection;
     }
 
     /** Runs one statement as this user, whose password is {@link MariaDbReplicas#PASSWORD}. */

@@ -85,6 +85,11 @@ final class AdminSession implements AutoCloseable {
         return address;
     }
 
+    /** A condition on the process list that holds for the nodes' probes, which select no database. */
+    String isProbe() {
+        return "(user = '" + ServerSession.quoted(probe.monitoringUser(address)) + "' and db is null)";
+    }
+
     /** See {@link LastLogins#hasTls}. */
     boolean hasTlsTo(HostPort server) {
         return probe.lastLogins().hasTls(server);

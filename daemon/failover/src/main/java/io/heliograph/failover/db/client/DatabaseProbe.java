@@ -380,6 +380,12 @@ public final class DatabaseProbe implements AutoCloseable {
         return login != null && login.has(DatabaseTls.Mode.VERIFIED);
     }
 
+    /** The user of the probes; empty for a server that no administrator has named. */
+    String monitoringUser(HostPort server) {
+        DatabaseLogin login = logins.at(server);
+        return login == null ? "" : login.user();
+    }
+
     public LastLogins lastLogins() {
         return lastLogins;
     }

@@ -300,8 +300,8 @@ final class Fencing {
     }
 
     /**
-     * Kills all client connections, except those that replicate or clone. The leader of a group commit is killed last;
-     * otherwise MariaDB reports success to the rest of the group.
+     * Kills all client connections, except those that replicate, clone or probe. The leader of a group commit is killed
+     * last; otherwise MariaDB reports success to the rest of the group.
      * @return false if the time ran out first
      * @throws ServerError if it may not kill a client, after it has killed the others
      */
@@ -321,6 +321,7 @@ final class Fencing {
                             + " and not id <=> is_used_lock('" + AdminSession.LOCK + "')"
                             + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Daemon', 'Killed')"
                             + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
+                            + " and not " + admin.isProbe()
                             // includes a no-op transaction of this node that timed out
                             + " or " + IS_COMMITTING + ")"
                             + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,

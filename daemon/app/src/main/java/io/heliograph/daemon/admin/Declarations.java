@@ -161,7 +161,7 @@ public record Declarations(
                 : Decision.of(publishOnly(
                         alias,
                         known == null ? initial : known.master().address(),
-                        List.of("it is published, but not monitored: " + failures.get(0))));
+                        List.of("it is published, but not monitored: " + String.join("; ", failures))));
     }
 
     /**

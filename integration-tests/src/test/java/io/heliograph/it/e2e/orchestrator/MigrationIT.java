@@ -59,7 +59,8 @@ class MigrationIT {
             assertThat(follow(step("Import the clusters"))).contains("the downtime of " + address(3));
             assertAccountsAreMissing();
 
-            assertThat(follow(step("Register the clusters"))).contains("orders: added; master " + address(1));
+            assertThat(follow(step("Register the clusters")))
+                    .contains("orders: changed; master " + address(1), "+ server " + address(3));
 
             assertThat(follow(step("Check the servers"))).contains("Nothing is missing.");
             assertThat(follow("heliograph generate option-file orders"))
@@ -123,7 +124,8 @@ class MigrationIT {
      * executes them.
      */
     private void assertAccountsAreMissing() throws Exception {
-        assertThat(shell("heliograph apply -f clusters.yaml").stderr()).contains("heliograph doctor -f FILE orders");
+        assertThat(shell("heliograph apply -f clusters.yaml").stderr())
+                .contains("published, but not monitored", "heliograph doctor -f FILE orders");
         String named = follow("heliograph generate sql -f clusters.yaml --master " + address(1));
         assertThat(named).contains("'heliograph_admin'@'127.0.0.1'");
         assertThat(follow("heliograph generate sql -f clusters.yaml")).isEqualTo(named);
@@ -135,7 +137,7 @@ class MigrationIT {
         assertThat(home.resolve("two.sql")).content().contains("-- grant slave monitor", "(admin.password)");
         assertThat(databases.query(1, "select count(*) from mysql.user where user like 'heliograph\\_%'"))
                 .isEqualTo("0");
-        assertThat(follow("heliograph cluster list")).doesNotContain("orders");
+        assertThat(master()).as("the file's initial master").isEqualTo(address(1));
     }
 
     private void assertOtherPrivilegedClientsStillBlock() throws Exception {

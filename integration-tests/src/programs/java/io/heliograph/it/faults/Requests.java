@@ -142,7 +142,11 @@ final class Requests {
         if (intent.kind() == Kind.ADD && outcome == Outcome.DONE && !master.equals(intent.value())) {
             outcome = Outcome.REFUSED;
             seen = master;
-        } else if (intent.kind() == Kind.REMOVE && response.status() == 404) {
+        } else if (intent.kind() == Kind.REMOVE
+                && outcome == Outcome.DONE
+                && !body.path("changed").asBoolean(true)) {
+            outcome = Outcome.REFUSED; // which is right only if the alias was not registered
+            revision = 0;
             seen = "";
         }
         String changed = body.path("changed").isBoolean() ? ", changed " + body.path("changed") : "";

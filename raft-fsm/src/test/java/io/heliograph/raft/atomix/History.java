@@ -795,6 +795,7 @@ final class History {
                 if (outcome instanceof Committed) {
                     report.count("member changes", 1);
                     event("committed: " + change);
+                    node.wasRemoved |= isMember; // it may have been wiped since the request, as with seed 1395957988
                     if (!isMember) {
                         startAgain(node);
                     }

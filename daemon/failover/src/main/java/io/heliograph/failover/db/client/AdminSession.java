@@ -86,7 +86,7 @@ final class AdminSession implements AutoCloseable {
     }
 
     /** A condition on the process list that holds for the nodes' probes, which select no database. */
-    String isProbe() {
+    String probeSqlFilter() {
         return "(user = '" + ServerSession.quoted(probe.monitoringUser(address)) + "' and db is null)";
     }
 

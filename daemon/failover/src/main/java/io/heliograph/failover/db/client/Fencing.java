@@ -321,7 +321,7 @@ final class Fencing {
                             + " and not id <=> is_used_lock('" + AdminSession.LOCK + "')"
                             + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Daemon', 'Killed')"
                             + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
-                            + " and not " + admin.isProbe()
+                            + " and not " + admin.probeSqlFilter()
                             // includes a no-op transaction of this node that timed out
                             + " or " + IS_COMMITTING + ")"
                             + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,

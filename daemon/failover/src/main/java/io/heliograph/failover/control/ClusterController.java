@@ -568,7 +568,10 @@ final class ClusterController {
                 context.now().millis(),
                 isMasterDead ? settings.failoverLimit() : null,
                 blanksKeys(cluster, begun));
-        loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
+        loop.beginPhase(
+                command,
+                running -> running.kind() == failover.kind() && running.phase() == Reparent.Phase.DEMOTING,
+                done -> {});
     }
 
     /**

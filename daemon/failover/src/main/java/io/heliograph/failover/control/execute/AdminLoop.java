@@ -1,5 +1,6 @@
 package io.heliograph.failover.control.execute;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Context;
@@ -20,10 +21,12 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *       connection;
  *   <li>decide;
  *   <li>pass a Raft barrier: this node was still the leader after it had the locks, so that any later leader must take
- *       them away;
+ *       them away. A command that it has committed since proves the same, see {@link #beginPhase};
  *   <li>execute on the same connections, with a {@link Guard} that is checked between statements.
  * </ol>
  */
@@ -73,6 +76,12 @@ public final class AdminLoop {
      * Whether leadership was confirmed since a connection was last lost. A deposed leader must not take its locks back.
      */
     private boolean isConfirmed;
+
+    /** The round that is being decided; null between two decisions. */
+    private @Nullable Decision deciding;
+
+    /** @param hasCommitted whether this node has committed a command since the reads, and has just applied it */
+    private record Decision(Sample<Map<HostPort, Outcome<ServerStatus>>> reads, boolean hasCommitted) {}
 
     /** Continues the loop when all its calls have completed, or at its deadline. */
     private final class Wait {
@@ -234,8 +243,7 @@ public final class AdminLoop {
             isConfirmed &= !responsive.removeAll(awaited);
             refusing.removeAll(awaited);
             if (guard.holds(context.state(), alias, context.leaderTerm())) {
-                sleep(RETRY_INTERVAL); // superseded by the decision, unless that fails
-                decide.accept(new Sample<>(new HashMap<>(outcomes), sent, context.moment()));
+                decide(new Decision(new Sample<>(new HashMap<>(outcomes), sent, context.moment()), false));
             } else {
                 beginRound(); // the reads may predate the new phase
             }
@@ -274,6 +282,16 @@ public final class AdminLoop {
         if (reads.pending == 0) {
             // no server is known to respond: take what arrives in a short time
             new Wait(RETRY_INTERVAL, reads.then).hasNoReads = true;
+        }
+    }
+
+    private void decide(Decision decision) {
+        sleep(RETRY_INTERVAL); // superseded by the decision, unless that fails
+        deciding = decision;
+        try {
+            decide.accept(decision.reads());
+        } finally {
+            deciding = null;
         }
     }
 
@@ -343,6 +361,8 @@ public final class AdminLoop {
         };
         if (runs.stream().allMatch(run -> run.operation() instanceof Operation.FindCommittingClient)) {
             execute.run(); // changes nothing, and applications are waiting
+        } else if (deciding != null && deciding.hasCommitted()) {
+            execute.run();
         } else {
             long pausedUntil = context.state().pausedUntil(cluster);
             afterBarrier(() -> {
@@ -366,12 +386,43 @@ public final class AdminLoop {
 
     /** Ends a round with a call whose result the next round needs. */
     public <R> void await(Call<R> call, Consumer<Sample<R>> completed, Duration pause) {
+        await(call, completed, () -> sleep(pause));
+    }
+
+    private <R> void await(Call<R> call, Consumer<Sample<R>> completed, Runnable next) {
         Wait response = new Wait(null, () -> {});
         context.call(call, result -> {
             completed.accept(result);
-            if (response.isCurrent()) {
-                // a rejected command is not proposed again at once
-                sleep(Boolean.FALSE.equals(result.value()) ? RETRY_INTERVAL : pause);
+            if (response.isCurrent() && Boolean.FALSE.equals(result.value())) {
+                sleep(RETRY_INTERVAL); // a rejected command is not proposed again at once
+            } else if (response.isCurrent()) {
+                next.run();
+            }
+        });
+    }
+
+    /**
+     * Ends a round with a command that begins a phase in which applications cannot write. The commit is the barrier of
+     * that phase's first round, which decides on the same reads: they are no older than after any other barrier.
+     *
+     * @param isResult tells the command's reparent from one that an operator has begun since, on newer reads
+     */
+    public void beginPhase(Command command, Predicate<Reparent> isResult, Consumer<Sample<Boolean>> completed) {
+        Sample<Map<HostPort, Outcome<ServerStatus>>> reads =
+                Objects.requireNonNull(deciding).reads();
+        await(new Call.Commit(command), completed, () -> {
+            boolean areSufficient = context.isWithin(ROUND_TIMEOUT, reads.sent())
+                    && cluster()
+                            .filter(cluster -> cluster.reparentOrNull() != null
+                                    && isResult.test(cluster.reparentOrNull())
+                                    && cluster.servers().stream()
+                                            .filter(server -> isAwaited(cluster, server))
+                                            .allMatch(reads.value()::containsKey))
+                            .isPresent();
+            if (areSufficient) {
+                decide(new Decision(reads, true));
+            } else {
+                beginRound();
             }
         });
     }

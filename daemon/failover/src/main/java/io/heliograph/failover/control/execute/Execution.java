@@ -340,8 +340,8 @@ public final class Execution {
                 reason,
                 context.now().millis(),
                 0);
-        loop.await(
-                new Call.Commit(new Command.PromoteMaster(
+        loop.beginPhase(
+                new Command.PromoteMaster(
                         reparent.id(),
                         master,
                         publish.roles(),
@@ -351,17 +351,16 @@ public final class Execution {
                         KnownServers.entryOf(
                                 publish.server(),
                                 round.view().get(publish.server()).server()),
-                        publish.outcome())),
+                        publish.outcome()),
+                running -> running.id() == reparent.id() && running.phase() == Reparent.Phase.PROMOTING,
                 done -> {
                     if (done.value()) {
-
                         steps.clear();
                         waitingFor = null;
                         lastOperations.clear();
                         added.forEach(this::log);
                     }
-                },
-                Duration.ZERO);
+                });
     }
 
     /** Notes the start of the outage, unless the timeline has it, and its end after the promotion. */

@@ -256,7 +256,10 @@ public final class FailoverPlan {
     public GtidSet missingTransactions() {
         HostPort candidate = candidate();
         if (resumesMaster()) {
-            return situation.lastWrites().transactions(at(master).server());
+            // a process that still writes has lost nothing, although a probe can be newer than its status
+            return at(master).writable() && !Durability.hasRestarted(cluster, view)
+                    ? GtidSet.NONE
+                    : situation.lastWrites().transactions(at(master).server());
         }
         return candidate == null || situation.isMasterStillWriting()
                 ? GtidSet.NONE

@@ -3,6 +3,7 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.sim.Setup;
@@ -44,6 +45,22 @@ class LossOutcomeScenarioTest extends Scenario {
         heliograph("acknowledge orders");
         sim.run(1_000);
         sim.expectAlways("no alarm", 30_000, () -> !sim.status().has(Condition.LOST_WRITES));
+    }
+
+    /** While the leader waits for the distant replica, the probes see newer commits than its own read of the master. */
+    @Test
+    void when_a_hung_master_returns_during_its_failover_and_keeps_writing_then_nothing_is_called_lost() {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.distanceMillis[last.index()] = 100;
+        db1.freeze();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        db1.thaw();
+
+        expectCompletion();
+        expectMaster(db1);
+        assertThat(stepTypes()).contains(Step.Type.PUBLISHED).doesNotContain(Step.Type.DATA_LOSS);
+        assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();
     }
 
     @ParameterizedTest

@@ -570,7 +570,8 @@ final class ClusterController {
                 blanksKeys(cluster, begun));
         loop.beginPhase(
                 command,
-                running -> running.kind() == failover.kind() && running.phase() == Reparent.Phase.DEMOTING,
+                running ->
+                        isMasterDead && running.kind() == failover.kind() && running.phase() == Reparent.Phase.DEMOTING,
                 done -> {});
     }
 

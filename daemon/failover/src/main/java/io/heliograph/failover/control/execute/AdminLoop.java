@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *       connection;
  *   <li>decide;
  *   <li>pass a Raft barrier: this node was still the leader after it had the locks, so that any later leader must take
- *       them away. A command that it has committed since proves the same, see {@link #beginPhase};
+ *       them away. See also {@link #beginPhase};
  *   <li>execute on the same connections, with a {@link Guard} that is checked between statements.
  * </ol>
  */
@@ -362,7 +362,7 @@ public final class AdminLoop {
         if (runs.stream().allMatch(run -> run.operation() instanceof Operation.FindCommittingClient)) {
             execute.run(); // changes nothing, and applications are waiting
         } else if (deciding != null && deciding.hasCommitted()) {
-            execute.run();
+            execute.run(); // the commit was the barrier
         } else {
             long pausedUntil = context.state().pausedUntil(cluster);
             afterBarrier(() -> {
@@ -402,29 +402,35 @@ public final class AdminLoop {
     }
 
     /**
-     * Ends a round with a command that begins a phase in which applications cannot write. The commit is the barrier of
-     * that phase's first round, which decides on the same reads: they are no older than after any other barrier.
+     * Ends a decision with a command that begins a phase in which applications cannot write. That phase's first round
+     * decides on the same reads, if they are complete and at most {@link #ROUND_TIMEOUT} old. The commit is its
+     * barrier: only a node that no longer leads forwards a command, and then the {@link Guard} fails.
      *
-     * @param isResult tells the command's reparent from one that an operator has begun since, on newer reads
+     * @param mayReuseReads must reject a reparent that an operator has begun since, and one whose next step is no
+     *     operation: only an operation notices that another node has taken a lock
      */
-    public void beginPhase(Command command, Predicate<Reparent> isResult, Consumer<Sample<Boolean>> completed) {
-        Sample<Map<HostPort, Outcome<ServerStatus>>> reads =
-                Objects.requireNonNull(deciding).reads();
+    public void beginPhase(Command command, Predicate<Reparent> mayReuseReads, Consumer<Sample<Boolean>> completed) {
+        Decision decided = Objects.requireNonNull(deciding);
         await(new Call.Commit(command), completed, () -> {
-            boolean areSufficient = context.isWithin(ROUND_TIMEOUT, reads.sent())
+            boolean reusesReads = !decided.hasCommitted()
+                    && context.isWithin(ROUND_TIMEOUT, decided.reads().sent())
                     && cluster()
-                            .filter(cluster -> cluster.reparentOrNull() != null
-                                    && isResult.test(cluster.reparentOrNull())
-                                    && cluster.servers().stream()
-                                            .filter(server -> isAwaited(cluster, server))
-                                            .allMatch(reads.value()::containsKey))
+                            .filter(cluster -> coversAwaitedServers(decided, cluster))
+                            .map(RegisteredCluster::reparentOrNull)
+                            .filter(mayReuseReads)
                             .isPresent();
-            if (areSufficient) {
-                decide(new Decision(reads, true));
+            if (reusesReads) {
+                decide(new Decision(decided.reads(), true));
             } else {
                 beginRound();
             }
         });
+    }
+
+    private boolean coversAwaitedServers(Decision decision, RegisteredCluster cluster) {
+        return cluster.servers().stream()
+                .filter(server -> isAwaited(cluster, server))
+                .allMatch(decision.reads().value()::containsKey);
     }
 
     public void sleep(Duration pause) {

@@ -340,6 +340,8 @@ public final class Execution {
                 reason,
                 context.now().millis(),
                 0);
+        // a master that stays writable can still be fenced by a peer during the commit
+        boolean needsPromotion = !round.view().get(publish.server()).writable();
         loop.beginPhase(
                 new Command.PromoteMaster(
                         reparent.id(),
@@ -352,7 +354,8 @@ public final class Execution {
                                 publish.server(),
                                 round.view().get(publish.server()).server()),
                         publish.outcome()),
-                running -> running.id() == reparent.id() && running.phase() == Reparent.Phase.PROMOTING,
+                running ->
+                        needsPromotion && running.id() == reparent.id() && running.phase() == Reparent.Phase.PROMOTING,
                 done -> {
                     if (done.value()) {
                         steps.clear();

@@ -3,8 +3,10 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.sim.OtherTools;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimNode;
@@ -13,8 +15,6 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commit that begins a phase replaces the reads and the barrier of its first round, unless those are outdated. */
 @Tag("ci")
@@ -40,31 +40,99 @@ class PhaseStartScenarioTest extends Scenario {
         return calls;
     }
 
-    @ParameterizedTest
-    @ValueSource(classes = {Command.BeginReparent.class, Command.PromoteMaster.class})
-    void when_a_phase_of_a_failover_is_committed_then_its_operations_follow_at_once(Class<? extends Command> type) {
+    private static void assertFirstExecutes(List<Call<?>> calls, Class<?> operation) {
+        assertThat(calls.getFirst())
+                .isInstanceOfSatisfying(
+                        Call.Execute.class,
+                        first -> assertThat(first.operation()).isInstanceOf(operation));
+    }
+
+    private void expectFirstReads(List<Call<?>> calls) {
+        sim.expect("the leader continues", 5_000, () -> !calls.isEmpty());
+        assertThat(calls.getFirst()).isInstanceOf(Call.ReadLocked.class);
+    }
+
+    @Test
+    void when_a_failover_has_begun_then_the_receivers_are_stopped_at_once() {
         start(Setup.semiSync(MARIADB, 3));
-        List<Call<?>> calls = callsAfter(type, _ -> {});
+        List<Call<?>> calls = callsAfter(Command.BeginReparent.class, _ -> {});
 
         db1.kill();
         expectFailover();
 
-        assertThat(calls.getFirst()).isInstanceOf(Call.Execute.class);
+        assertFirstExecutes(calls, Operation.StopReceiver.class);
+    }
+
+    @Test
+    void when_a_candidate_is_published_then_it_is_promoted_at_once() {
+        start(Setup.semiSync(MARIADB, 3));
+        List<Call<?>> calls = callsAfter(Command.PromoteMaster.class, _ -> {});
+
+        db1.kill();
+        expectFailover();
+
+        assertFirstExecutes(calls, Operation.Promote.class);
     }
 
     @Test
     void when_the_publication_takes_long_then_the_leader_sees_a_replica_that_was_promoted_meanwhile() {
         start(Setup.semiSync(MARIADB, 3));
+        sim.operator.prefer(db2);
+        sim.distanceMillis[db2.index()] = 150; // with the reads, a second passes, but no election begins
         List<Call<?>> calls = callsAfter(Command.PromoteMaster.class, leader -> {
             leader.freeze();
             sim.after(500, () -> new OtherTools(sim).promote(last));
-            sim.after(1_100, leader::thaw);
+            sim.after(900, leader::thaw);
         });
 
         db1.kill();
-        sim.expect("the leader continues", 5_000, () -> !calls.isEmpty());
 
-        assertThat(calls.getFirst()).isInstanceOf(Call.ReadLocked.class);
+        expectFirstReads(calls);
+        assertThat(sim.master()).isSameAs(db2);
         sim.expectAlways("db2 is not promoted", 2_000, () -> !db2.isWritable());
+    }
+
+    @Test
+    void when_a_switchover_has_not_waited_for_a_distant_server_then_the_promotion_does() {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.distanceMillis[last.index()] = 150;
+        List<Call<?>> calls = callsAfter(Command.PromoteMaster.class, _ -> {});
+
+        heliograph("switchover orders --candidate db2:3306");
+
+        expectFirstReads(calls);
+        expectMaster(db2);
+    }
+
+    @Test
+    void when_an_operator_forces_a_failover_during_the_commit_then_the_leader_reads_again() {
+        start(Setup.semiSync(MARIADB, 3));
+        List<Call<?>> calls = callsAfter(Command.BeginReparent.class, _ -> {});
+        db1.kill();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        heliograph("failover orders --force --candidate db3:3306");
+
+        expectFirstReads(calls);
+        expectMaster(last);
+    }
+
+    @Test
+    void when_a_returned_master_is_fenced_while_it_is_published_again_then_it_is_promoted() {
+        start(Setup.semiSync(MARIADB, 3));
+        sim.applications.isIdle = true;
+        sim.distanceMillis[last.index()] = 100;
+        List<Call<?>> calls = callsAfter(Command.PromoteMaster.class, _ -> {
+            assertThat(sim.writable()).containsExactly(db1);
+            db1.beginReadOnly();
+        });
+        db1.freeze();
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        db1.thaw();
+
+        expectFirstReads(calls);
+        expectCompletion();
+        assertThat(sim.writable()).containsExactly(db1);
     }
 }

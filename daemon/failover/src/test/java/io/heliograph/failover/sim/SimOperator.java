@@ -386,7 +386,9 @@ public final class SimOperator {
                         .thenComparing(view::hasRunningReplica)
                         .thenComparing(published::equals))
                 .orElse(published);
-        return run("heliograph publish " + ALIAS + " " + newest);
+        // the runbook has this step, and the refusal of "publish" names it
+        boolean needsAcceptance = sim.cluster().roles().of(newest).isIncomplete();
+        return run("heliograph " + (needsAcceptance ? "unsafe accept-data " : "publish ") + ALIAS + " " + newest);
     }
 
     private static boolean changesSomething(String command) {

@@ -68,7 +68,10 @@ class ControllerSimulationTest {
         check(Profile.RELEASED_COMMITS, Seeds.histories(2, 200));
     }
 
-    /** These have found an overstated loss, and a readiness that did not expect its failover to begin. */
+    /**
+     * These have found an overstated loss, a readiness that did not expect its failover to begin, and a restore that
+     * calls the real master incomplete.
+     */
     @Tag("simulation")
     @Tag("ci")
     @ParameterizedTest
@@ -76,6 +79,7 @@ class ControllerSimulationTest {
         "LOST_COMMITS, 141243",
         "MIXED, 141419",
         "MIXED, 141458",
+        "MIXED, 2885020586",
         "RELEASED_COMMITS, 3502282106",
         "RELEASED_COMMITS, 2663948978",
         "RELEASED_COMMITS, 2663949313",

@@ -10,11 +10,14 @@ import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.sim.OtherTools;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimNode;
+import io.heliograph.failover.sim.SimServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The commit that begins a phase replaces the reads and the barrier of its first round, unless those are outdated. */
 @Tag("ci")
@@ -115,6 +118,43 @@ class PhaseStartScenarioTest extends Scenario {
 
         expectFirstReads(calls);
         expectMaster(last);
+    }
+
+    @Test
+    void when_the_master_has_only_restarted_then_the_leader_reads_it_again() {
+        start(Setup.semiSync(MYSQL, 3));
+        List<Call<?>> calls = callsAfter(Command.BeginReparent.class, _ -> {});
+
+        db1.restart(true);
+
+        expectFirstReads(calls);
+        expectMaster(db1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {Command.BeginReparent.class, Command.PromoteMaster.class})
+    void when_the_leader_pauses_during_the_commit_then_it_leaves_the_failover_to_its_successor(
+            Class<? extends Command> type) {
+        start(Setup.semiSync(MARIADB, 3));
+        List<SimNode> paused = new ArrayList<>();
+        callsAfter(type, leader -> {
+            leader.freeze();
+            paused.add(leader);
+        });
+        db1.kill();
+        expectFailover();
+        SimServer promoted = sim.master();
+        List<Effect> executed = new ArrayList<>();
+        sim.effectListener = (node, effect) -> {
+            if (paused.contains(node) && effect instanceof Effect.Start start && start.call() instanceof Call.Execute) {
+                executed.add(effect);
+            }
+        };
+
+        paused.getFirst().thaw();
+
+        sim.expectAlways("the new master stays", 5_000, () -> sim.writable().equals(List.of(promoted)));
+        assertThat(executed).isEmpty();
     }
 
     @Test

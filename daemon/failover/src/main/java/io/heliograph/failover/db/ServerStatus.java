@@ -904,7 +904,7 @@ public record ServerStatus(
     public GtidSet lostComparedTo(ServerStatus master, GtidSet seenEarlier) {
         GtidSet had = position.union(history).union(seenEarlier);
         GtidSet missing = had.subtract(master.executed()).subtract(had.of(master.id));
-        return history.isEmpty() ? missing : missing.inSequenceAfter(had.subtract(missing));
+        return history.isEmpty() ? missing : withoutInherited(missing).inSequenceAfter(had.subtract(missing));
     }
 
     /** Of these missing transactions, those that follow what this server has. Their size is their number. */
@@ -926,9 +926,12 @@ public record ServerStatus(
      */
     public GtidSet uniqueComparedTo(ServerStatus master, boolean wasMaster) {
         GtidSet unique = allTransactions().subtract(master.executed());
-        return wasMaster && !history.isEmpty()
-                ? unique.notBefore(everOriginated().subtract(unique))
-                : unique;
+        return wasMaster && !history.isEmpty() ? withoutInherited(unique) : unique;
+    }
+
+    /** Of the transactions that a successor does not list, drops those that precede this server's own which it has. */
+    private GtidSet withoutInherited(GtidSet unlisted) {
+        return unlisted.notBefore(everOriginated().subtract(unlisted));
     }
 
     /**

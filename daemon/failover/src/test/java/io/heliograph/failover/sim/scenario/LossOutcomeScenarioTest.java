@@ -8,8 +8,10 @@ import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimNode;
+import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.Simulation;
 import io.heliograph.fsm.MasterChange;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +47,34 @@ class LossOutcomeScenarioTest extends Scenario {
         heliograph("acknowledge orders");
         sim.run(1_000);
         sim.expectAlways("no alarm", 30_000, () -> !sim.status().has(Condition.LOST_WRITES));
+    }
+
+    @Test
+    void when_the_new_master_came_from_a_backup_with_a_new_id_then_its_writes_under_the_old_id_are_not_called_lost() {
+        start(Setup.semiSync(MARIADB, 3));
+        for (SimServer next : List.of(db2, db1)) {
+            heliograph("switchover orders --candidate " + next.address());
+            expectMaster(next);
+            expectCompletion();
+            sim.run(4_000);
+        }
+        db2.restartWithCopyOf(db1, false, false);
+        db2.restartWithId(4);
+        sim.run(4_000);
+        heliograph("unsafe accept-data orders db2:3306");
+        sim.run(4_000);
+        heliograph("rejoin orders db2:3306");
+        expectProtectionBy(db2);
+        sim.operator.prefer(db2);
+        sim.run(4_000);
+        db1.kill();
+        expectMaster(db2);
+
+        db1.restart(true);
+
+        expectMeasurement();
+        assertThat(change().loss().gtids()).doesNotContain("0-2:");
+        expectNoLoss();
     }
 
     /** While the leader waits for the distant replica, the probes see newer commits than its own read of the master. */

@@ -150,7 +150,10 @@ abstract class ProtectionContract {
         killMasterAndExpect(replica, "second failover, with the old master diverged");
 
         servers.restore(1);
-        heliograph("unsafe accept-data orders " + servers.address(1) + " --yes");
+        assertThat(heliograph(acceptData(1) + " --dry-run")).doesNotContain("does not respond");
+        CliResult accepted = cli(acceptData(1) + " --yes");
+        assertThat(accepted.exitCode()).as("%s", accepted).isZero();
+        assertThat(accepted.toString()).doesNotContain("not repaired");
         heliograph("rejoin orders " + servers.address(1));
         awaitProtectionBy(1);
         application.stop();

@@ -19,6 +19,7 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.db.ErrantPreview;
+import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.preflight.ReparentPlanner.RepairPlan;
 import io.heliograph.failover.roles.ErrantRepair;
@@ -80,25 +81,25 @@ public record UnsafeApi(
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
         UnsafeCheck check = check(request, server);
         String alias = check.cluster().alias();
-        RepairPlan plan = preflights
-                .planner()
-                .checkRepair(check.cluster(), server, isDryRun)
-                .filter(each -> each.view().isReachable(server))
-                .orElse(null);
+        Optional<RepairPlan> read = preflights.planner().checkRepair(check.cluster(), server, isDryRun);
+        RepairPlan plan = read.filter(each -> each.view().isReachable(server)).orElse(null);
+        // what the log says about errant transactions concerns the server that this one has replaced
+        boolean isReplaced = read.filter(each -> each.view().get(server).state() == ProbeResult.State.OTHER_IDENTITY)
+                .isPresent();
         String errant = plan == null ? "" : plan.repair().expectation();
         if (isDryRun) {
             return CompletableFuture.completedFuture(ApiResponse.ok(
                     plan == null
                             ? new Preview(
                                     "",
-                                    NOT_READ,
-                                    new ErrantPreview(
-                                            List.of(),
-                                            List.of("this node cannot compare " + server + " with the master")))
+                                    isReplaced ? null : NOT_READ,
+                                    new ErrantPreview(List.of(), List.of(uncompared(server, isReplaced))))
                             : new Preview(errant, plan.blocker(), plan.preview())));
         } else if (body.expectedErrant() != null && !body.expectedErrant().equals(errant)) {
             return CompletableFuture.completedFuture(changed(server));
-        } else if (plan == null && check.cluster().roles().of(server).isDiverged()) {
+        } else if (plan == null
+                && !isReplaced
+                && check.cluster().roles().of(server).isDiverged()) {
             return commitIf(true, request, new Command.Acknowledge(alias, server), NOT_REPAIRED + NOT_READ);
         } else if (plan == null || !plan.repair().isNeeded()) {
             return commitIf(check.hasDataToAccept(), request, new Command.Acknowledge(alias, server));
@@ -115,6 +116,12 @@ public record UnsafeApi(
                 .thenCompose(response -> response.status() >= 300
                         ? CompletableFuture.completedFuture(response)
                         : awaitRepair(alias, server, response));
+    }
+
+    private static String uncompared(HostPort server, boolean isReplaced) {
+        return isReplaced
+                ? "the data of " + server + " has been replaced, and is compared once you have accepted it"
+                : "this node cannot compare " + server + " with the master";
     }
 
     private WriteOutcome beginRepair(String alias, HostPort server, RepairPlan plan) {

@@ -66,9 +66,11 @@ final class ClusterShowCommand extends ClientCommand {
             boolean isDone = phase.equals("done");
             String from = operation.path("from").asText();
             String to = operation.path("to").asText();
-            boolean isUndecided = phase.equals("demoting") && from.equals(to);
-            printLine((isDone ? "last " : "running ") + operation.path("kind").asText() + ": "
-                    + (isUndecided ? "from " + from : from + " -> " + to) + (isDone ? "" : ", " + phase));
+            String masters = !from.equals(to)
+                    ? from + " -> " + to
+                    : phase.equals("demoting") ? "from " + from : from + " remains the master";
+            printLine((isDone ? "last " : "running ") + operation.path("kind").asText() + ": " + masters
+                    + (isDone ? "" : ", " + phase));
             ClusterText.timeline(operation).forEach(this::printLine);
             ClusterText.cost(operation).forEach(line -> printLine("  " + line));
         }

@@ -152,6 +152,13 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void when_a_failover_has_kept_the_master_then_no_change_is_shown() {
+        String operation = "'lastOperation':{'kind':'failover','from':'db2:1','to':'db2:1','phase':'done'}";
+        server.respond(200, json("{'master':'db2:1'," + operation + "," + MONITORING + "}"));
+        assertThat(run("cluster show a").out().lines()).contains("last failover: db2:1 remains the master");
+    }
+
+    @Test
     void when_a_failover_would_promote_a_lagging_replica_then_it_is_shown_as_a_candidate() {
         server.respond(200, json("""
                 {'master':'db1:1','readiness':{'automatic':true,'ready':true,'candidate':'db2:1'},%s,

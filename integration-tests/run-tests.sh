@@ -321,8 +321,8 @@ run_suite() {
 
 tests_without_raft_groups() {
   local status=0 jvms="$half"
-  [ "$suite" != ci ] || jvms="$cores" # in ci, the tests with Raft groups end before most unit tests begin
-  integration_tests standalone "$integration_tags & standalone" "$cores" || status=1
+  [ "$suite" != ci ] || jvms="$cores" # in ci, the tests with Raft groups are few, and end early
+  integration_tests standalone "$integration_tags & standalone" "$jvms" || status=1
   unit_tests "unit tests" "$unit_tags & !simulation" "$jvms" || status=1
   return "$status"
 }

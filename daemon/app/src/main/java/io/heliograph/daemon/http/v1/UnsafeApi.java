@@ -84,7 +84,8 @@ public record UnsafeApi(
         Optional<RepairPlan> read = preflights.planner().checkRepair(check.cluster(), server, isDryRun);
         RepairPlan plan = read.filter(each -> each.view().isReachable(server)).orElse(null);
         // what the log says about errant transactions concerns the server that this one has replaced
-        boolean isReplaced = read.filter(each -> each.view().get(server).state() == ProbeResult.State.OTHER_IDENTITY)
+        boolean hasOtherIdentity = read.filter(
+                        each -> each.view().get(server).state() == ProbeResult.State.OTHER_IDENTITY)
                 .isPresent();
         String errant = plan == null ? "" : plan.repair().expectation();
         if (isDryRun) {
@@ -92,13 +93,13 @@ public record UnsafeApi(
                     plan == null
                             ? new Preview(
                                     "",
-                                    isReplaced ? null : NOT_READ,
-                                    new ErrantPreview(List.of(), List.of(uncompared(server, isReplaced))))
+                                    hasOtherIdentity ? null : NOT_READ,
+                                    new ErrantPreview(List.of(), List.of(uncompared(server, hasOtherIdentity))))
                             : new Preview(errant, plan.blocker(), plan.preview())));
         } else if (body.expectedErrant() != null && !body.expectedErrant().equals(errant)) {
             return CompletableFuture.completedFuture(changed(server));
         } else if (plan == null
-                && !isReplaced
+                && !hasOtherIdentity
                 && check.cluster().roles().of(server).isDiverged()) {
             return commitIf(true, request, new Command.Acknowledge(alias, server), NOT_REPAIRED + NOT_READ);
         } else if (plan == null || !plan.repair().isNeeded()) {
@@ -118,8 +119,8 @@ public record UnsafeApi(
                         : awaitRepair(alias, server, response));
     }
 
-    private static String uncompared(HostPort server, boolean isReplaced) {
-        return isReplaced
+    private static String uncompared(HostPort server, boolean hasOtherIdentity) {
+        return hasOtherIdentity
                 ? "the data of " + server + " has been replaced, and is compared once you have accepted it"
                 : "this node cannot compare " + server + " with the master";
     }

@@ -1,8 +1,9 @@
 /*
  * Slow and full disks, and jumping clocks, for integration-tests/faults.sh. LD_PRELOAD loads this library into a node.
  *
- * The file NODE_FAULTS contains three numbers of eight bytes, which the test changes at any time: milliseconds that each fsync
- * takes longer, whether the disk is full, and seconds that the clock is ahead.
+ * The file NODE_FAULTS contains four numbers of eight bytes, which the test changes at any time: milliseconds that each fsync
+ * takes longer, whether the disk is full, seconds that the clock is ahead, and milliseconds that a thread is held up just before
+ * it writes a full TLS record to a socket.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -17,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { FSYNC_MILLIS, IS_FULL, AHEAD_SECONDS, FIELDS };
+enum { FSYNC_MILLIS, IS_FULL, AHEAD_SECONDS, SEND_MILLIS, FIELDS };
 
 static const int64_t nothing[FIELDS];
 static const volatile int64_t *faults = nothing;
@@ -73,7 +74,18 @@ int fdatasync(int file) {
   return REAL(fdatasync)(file);
 }
 
+static void wait_to_send(int file, size_t count) {
+  enum { TLS_RECORD_BYTES = 16384 };
+  struct stat status;
+  int64_t millis = faults[SEND_MILLIS];
+  if (millis > 0 && count >= TLS_RECORD_BYTES && fstat(file, &status) == 0 && S_ISSOCK(status.st_mode)) {
+    struct timespec time = {millis / 1000, millis % 1000 * 1000000};
+    nanosleep(&time, NULL);
+  }
+}
+
 ssize_t write(int file, const void *bytes, size_t count) {
+  wait_to_send(file, count);
   return is_full(file) ? -1 : REAL(write)(file, bytes, count);
 }
 

@@ -15,7 +15,7 @@ import java.util.Map;
  */
 public final class Impairment {
     private static final String LIBRARY = System.getProperty("heliograph.faults.library", "");
-    private static final int FIELDS = 3;
+    private static final int FIELDS = 4;
 
     private final Path file;
 
@@ -45,6 +45,11 @@ public final class Impairment {
 
     public void slowDisk(Duration fsync) {
         set(fsync.toMillis(), 0, 0);
+    }
+
+    /** As on a busy host: a thread loses the processor just before it sends a large TLS record, and fsync is slow. */
+    public void holdUpSenders(Duration send, Duration fsync) {
+        set(fsync.toMillis(), 0, 0, send.toMillis());
     }
 
     void fullDisk() {

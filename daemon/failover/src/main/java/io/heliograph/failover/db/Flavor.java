@@ -134,6 +134,13 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract boolean keepsKilledCommits();
 
     /**
+     * Whether {@code KILL} closes the socket of a thread that may be about to write to it. With TLS, those bytes land
+     * in the next file that the server opens. Measured on MySQL 8.4, which does not start if that was the file of
+     * {@code SET PERSIST}.
+     */
+    public abstract boolean closesSocketsInUse();
+
+    /**
      * Whether an account statement, such as {@code CREATE USER}, blocks all logins while it waits for its semi-sync
      * ACK. That includes the login of the replica which would send the ACK. Measured on MySQL 8.4.
      */

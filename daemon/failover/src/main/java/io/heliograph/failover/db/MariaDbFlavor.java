@@ -95,6 +95,11 @@ final class MariaDbFlavor extends Flavor {
         return false;
     }
 
+    @Override
+    public boolean closesSocketsInUse() {
+        return false;
+    }
+
     /**
      * Sequence numbers grow within a domain, and a server that was restored from a backup lists only the last GTID of
      * each.

@@ -100,6 +100,11 @@ final class MySqlFlavor extends Flavor {
         return true;
     }
 
+    @Override
+    public boolean closesSocketsInUse() {
+        return true;
+    }
+
     /** MySQL manual, "GTID Auto-Positioning". */
     @Override
     public boolean canResume(ServerStatus replica, GtidSet purged) {

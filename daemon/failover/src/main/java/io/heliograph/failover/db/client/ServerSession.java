@@ -30,6 +30,9 @@ final class ServerSession implements AutoCloseable {
 
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(3);
 
+    /** A killed thread needs only a turn on the processor to leave its socket. */
+    private static final Duration SOCKET_RELEASE_TIME = Duration.ofSeconds(2);
+
     private final SqlConnection connection;
 
     ServerSession(SqlConnection connection) {
@@ -142,18 +145,25 @@ final class ServerSession implements AutoCloseable {
     }
 
     /**
-     * Kills connections in the given order, in one round trip.
+     * Kills connections in the given order, normally in one round trip. Afterwards, a statement may open files: see
+     * {@link Flavor#closesSocketsInUse}.
      *
      * @throws ServerError if one cannot be killed, after the others have been
      */
     void kill(List<String> ids) throws ServerError, IOException {
         ServerError failure = null;
-        for (var response : ids.stream().map(id -> send("kill " + id)).toList()) {
+        var responses = ids.stream().map(id -> send("kill " + id)).toList();
+        var socketUsers = findSocketUsers(ids);
+        for (var response : responses) {
             try {
                 await(response, KILL_TIMEOUT);
             } catch (ServerError e) {
                 failure = e.code().equals(UNKNOWN_THREAD_ERROR) ? failure : e;
             }
+        }
+        long end = System.nanoTime() + SOCKET_RELEASE_TIME.toNanos();
+        while (!await(socketUsers, KILL_TIMEOUT).isEmpty() && System.nanoTime() < end) {
+            socketUsers = findSocketUsers(ids);
         }
         if (failure != null && failure.code().equals(KILL_DENIED_ERROR)) {
             throw new ServerError(
@@ -162,6 +172,17 @@ final class ServerSession implements AutoCloseable {
         } else if (failure != null) {
             throw failure;
         }
+    }
+
+    /** Finds a killed thread that still uses its socket. One that commits or rolls back will not touch it again. */
+    private CompletableFuture<List<Map<String, String>>> findSocketUsers(List<String> ids) {
+        if (ids.isEmpty() || !flavor().closesSocketsInUse()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        post("do sleep(0.002)"); // most threads end meanwhile, which saves a round trip
+        return send("select id from information_schema.processlist where id in (" + String.join(", ", ids) + ")"
+                + " and command = 'Killed' and state in ('login', 'Sending to client', 'Receiving from client', '')"
+                + " limit 1");
     }
 
     static List<String> ids(List<Map<String, String>> processes) {

@@ -102,12 +102,16 @@ public record ClusterView(
         for (HostPort server : addresses) {
             List<ServerHistory> histories = new ArrayList<>(reports.size());
             List<ProbeResult> fresh = new ArrayList<>(reports.size());
+            List<ProbeResult> awareOfStall = new ArrayList<>();
             for (Map<HostPort, ProbeResult> report : reports) {
                 ProbeResult probe = report.get(server);
                 if (probe != null) {
                     histories.add(probe.history());
                     if (probe.ageMillis() <= freshMillis) {
                         fresh.add(probe);
+                        if (knowsOfStall(report, probe.source(), reports, freshMillis)) {
+                            awareOfStall.add(probe);
+                        }
                     }
                 }
             }
@@ -117,9 +121,8 @@ public record ClusterView(
             if (canonical != null) {
                 view.secondAddresses.put(server, canonical);
             } else if (monitored.contains(server) || !probed.isEmpty()) {
-                ProbeResult merged = probed.stream()
-                        .filter(ProbeResult::isReachable)
-                        .min(Comparator.comparingLong(ProbeResult::ageMillis))
+                ProbeResult merged = newestResponse(awareOfStall)
+                        .or(() -> newestResponse(probed))
                         .map(newest -> withBlockedWrites(newest, probed))
                         .orElseGet(() -> mergeFailures(probed, voters));
                 view.servers.put(
@@ -132,6 +135,26 @@ public record ClusterView(
             }
         }
         return Optional.of(view);
+    }
+
+    /**
+     * Whether a node has seen the disk of a source stall, and none has found it working since. A node without a route
+     * to that source takes the heartbeats that its replicas still get for signs of life.
+     */
+    private static boolean knowsOfStall(
+            Map<HostPort, ProbeResult> report,
+            @Nullable HostPort source,
+            Collection<Map<HostPort, ProbeResult>> reports,
+            long freshMillis) {
+        return source != null
+                && report.getOrDefault(source, ProbeResult.NOT_PROBED).isStalled()
+                && reports.stream()
+                        .map(each -> each.getOrDefault(source, ProbeResult.NOT_PROBED))
+                        .noneMatch(each -> each.isReachable() && each.ageMillis() <= freshMillis);
+    }
+
+    private static Optional<ProbeResult> newestResponse(List<ProbeResult> probes) {
+        return probes.stream().filter(ProbeResult::isReachable).min(Comparator.comparingLong(ProbeResult::ageMillis));
     }
 
     /** A node needs several probes to find blocked writes, so the newest probe may lack what another node has found. */
@@ -165,8 +188,8 @@ public record ClusterView(
         State down =
                 probes.stream().allMatch(each -> each.state() == State.REFUSING) ? State.REFUSING : State.UNREACHABLE;
         State state = response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? down : State.NOT_PROBED;
-        ProbeResult one = response.orElse(probes.get(0));
-        // only a server whose disk has stalled has blocked writes without being reachable
+        ProbeResult one = response.or(() -> probes.stream().filter(ProbeResult::isStalled).findFirst())
+                .orElse(probes.get(0));
         return ProbeResult.without(state, one.note())
                 .withStatus(ServerStatus.UNKNOWN.with(one.server().blockedWrites()))
                 .withAge(one.ageMillis());

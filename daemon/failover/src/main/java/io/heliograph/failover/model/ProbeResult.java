@@ -131,6 +131,11 @@ public record ProbeResult(
         return state == State.UNREACHABLE || state == State.REFUSING;
     }
 
+    /** Whether it counts as down because its disk has stalled. No other such server has blocked writes. */
+    public boolean isStalled() {
+        return isDown() && server.blockedWrites() != null;
+    }
+
     /** This node's account on the server, as MySQL and MariaDB report it; empty for PostgreSQL. */
     public String account() {
         return server.settings().getOrDefault("account", "");

@@ -67,7 +67,9 @@ public final class KnownServers {
                 || (master.isDown()
                         && !view.isHeardByReplica(published)
                         && !view.secondAddresses().containsValue(published)
-                        && master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS);
+                        // a stalled master still sends its old events
+                        && (master.isStalled()
+                                || master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS));
     }
 
     /**

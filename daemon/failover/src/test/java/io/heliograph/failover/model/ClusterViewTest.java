@@ -2,11 +2,14 @@ package io.heliograph.failover.model;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.db.ServerStatus.BlockedWrites;
 import io.heliograph.failover.model.ProbeResult.State;
 import io.heliograph.net.HostPort;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Merging the probe results of three nodes. */
@@ -38,6 +41,30 @@ class ClusterViewTest {
     void when_only_some_nodes_are_refused_then_the_server_is_unreachable_rather_than_refusing() {
         assertThat(merged(State.REFUSING, State.REFUSING, State.REFUSING)).isEqualTo(State.REFUSING);
         assertThat(merged(State.REFUSING, State.REFUSING, State.UNREACHABLE)).isEqualTo(State.UNREACHABLE);
+    }
+
+    @Test
+    void when_a_node_has_seen_a_stall_then_its_older_probe_of_a_replica_counts_until_the_master_responds() {
+        HostPort db2 = HostPort.parse("db2:3306");
+        ProbeResult replica = ProbeResult.reachable(false, DB1, true);
+        ProbeResult silent = ProbeResult.without(State.UNREACHABLE, "");
+        ProbeResult stalled =
+                silent.withStatus(ServerStatus.UNKNOWN.with(new BlockedWrites(BlockedWrites.Cause.COMMIT, 1, 30, 0)));
+        Function<ProbeResult, ClusterView> withOtherNodeSeeing = master -> ClusterView.merge(
+                        List.of(DB1, db2),
+                        List.of(
+                                Map.of(DB1, master, db2, replica.withAge(100)),
+                                Map.of(DB1, stalled, db2, replica.withAge(900))),
+                        5_000,
+                        3)
+                .orElseThrow();
+
+        ClusterView withoutRoute = withOtherNodeSeeing.apply(silent);
+        ClusterView recovered = withOtherNodeSeeing.apply(ProbeResult.reachable(true, null, false));
+
+        assertThat(withoutRoute.get(DB1).isStalled()).isTrue();
+        assertThat(withoutRoute.get(db2).ageMillis()).isEqualTo(900);
+        assertThat(recovered.get(db2).ageMillis()).isEqualTo(100);
     }
 
     @Test

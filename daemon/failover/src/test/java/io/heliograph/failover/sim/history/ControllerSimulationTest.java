@@ -69,8 +69,8 @@ class ControllerSimulationTest {
     }
 
     /**
-     * These have found an overstated loss, a readiness that did not expect its failover to begin, and a restore that
-     * calls the real master incomplete.
+     * These have found an overstated loss, a readiness that did not expect its failover to begin, a restore that calls
+     * the real master incomplete, and a stalled master that was never replaced.
      */
     @Tag("simulation")
     @Tag("ci")
@@ -80,6 +80,7 @@ class ControllerSimulationTest {
         "MIXED, 141419",
         "MIXED, 141458",
         "MIXED, 2885020586",
+        "ORDINARY, 3582619769",
         "RELEASED_COMMITS, 3502282106",
         "RELEASED_COMMITS, 2663948978",
         "RELEASED_COMMITS, 2663949313",

@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.explain.Advice;
+import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A master that answers queries and sends heartbeats, but whose commits wait for its disk. */
@@ -121,6 +123,26 @@ class StalledDiskScenarioTest extends Scenario {
         db1.setDiskStalled(true);
 
         sim.expect("the other replica is promoted", 37_000, () -> sim.master() == db2 && db2.isWritable());
+    }
+
+    /** Those nodes cannot know that the heartbeats and old events come from a stalled master. */
+    @ParameterizedTest
+    @CsvSource({"1, 0", "2, 0", "1, 60000"})
+    void when_nodes_have_no_route_to_the_stalled_master_then_it_is_still_replaced(int nodes, int lagMillis) {
+        // the verdict must last: a short one could begin a failover by chance
+        start(Setup.semiSync(MYSQL, 3).timing(6_000, 0));
+        last.setReceiveLag(lagMillis);
+        sim.nodes.stream()
+                .limit(nodes)
+                .forEach(node -> sim.network.cut(Network.host(db1), Network.host(node)));
+        sim.distanceMillis[db2.index()] = 40; // so that the nodes' probes of it take turns
+        sim.run(10_000 + lagMillis);
+
+        db1.setDiskStalled(true);
+
+        expectNoFailover(30_000);
+        expectReplacement(12_000 + lagMillis / 2); // the rest of the backlog arrives first;
+        assertThat(sim.safety.lostWrites()).isZero();
     }
 
     @Test

@@ -572,7 +572,7 @@
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <dependencies>
-            <!-- Named here, so that the build downloads it and the tests can run offline. -->
+            <!-- Named here, so that the build downloads it once, before several test runs start side by side. -->
             <dependency>
               <groupId>org.apache.maven.surefire</groupId>
               <artifactId>surefire-junit-platform</artifactId>
@@ -591,7 +591,7 @@
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <dependencies>
-            <!-- Named here, so that the build downloads it and the tests can run offline. -->
+            <!-- Named here, so that the build downloads it once, before several test runs start side by side. -->
             <dependency>
               <groupId>org.apache.maven.surefire</groupId>
               <artifactId>surefire-junit-platform</artifactId>

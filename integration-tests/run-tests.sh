@@ -231,7 +231,7 @@ maven() {
 # Maven find the other modules. A failed test does not fail it, but a test JVM that dies does.
 # $1: name; $2: JUnit tag expression (Maven's "groups"); $3: number of JVMs; then goals and options.
 run() {
-  maven "$1" --offline -P '!lint' "-Dtests.lane=${1// /-}" "-Dsurefire.reportNameSuffix=${1// /-}" \
+  maven "$1" -P '!lint' "-Dtests.lane=${1// /-}" "-Dsurefire.reportNameSuffix=${1// /-}" \
     "-Dgroups=$2" "-DforkCount=$3" \
     -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.failure.ignore \
     -Dmaven.test.redirectTestOutputToFile -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \

@@ -75,12 +75,12 @@ unit_tags="$suite & !ci & !quick"
 integration_tags="$suite & !quick & !ci"
 case "$suite" in
   quick)
-    servers=(consul zookeeper mariadb)
+    servers=(consul zookeeper mariadb curl)
     unit_tags='quick | !(ci | ha | raft | stores | interfaces)'
     integration_tags=quick
     ;;
   ci)
-    servers=(consul zookeeper etcd mariadb mysql-8.4 chromium promtool openssl)
+    servers=(consul zookeeper etcd mariadb mysql-8.4 chromium promtool openssl curl)
     unit_tags='(ci | random) & !quick & !slow'
     integration_tags='ci & !quick'
     ;;

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,9 +28,10 @@ class HookSettingsTest {
     private FakeServer server;
 
     @BeforeEach
-    void start() throws IOException {
+    void start() throws Exception {
         files = Files.createDirectories(home.resolve(".config/heliograph"));
         server = new FakeServer();
+        assumeTrue(new ProcessBuilder("sh", "-c", "command -v curl").start().waitFor() == 0, "skipped: needs curl");
     }
 
     @AfterEach
@@ -38,14 +40,13 @@ class HookSettingsTest {
     }
 
     private Run hook() throws Exception {
-        return hook("30");
+        return hook(Map.of());
     }
 
-    private Run hook(String seconds) throws Exception {
+    private Run hook(Map<String, String> variables) throws Exception {
         ProcessBuilder builder = new ProcessBuilder("../../deploy/hooks/heliograph-publish", "orders", "db1:3306");
-        builder.environment()
-                .putAll(Map.of(
-                        "HELIOGRAPH_CLI", files.toString(), "HOME", home.toString(), "HELIOGRAPH_SECONDS", seconds));
+        builder.environment().putAll(Map.of("HELIOGRAPH_CLI", files.toString(), "HOME", home.toString()));
+        builder.environment().putAll(variables);
         Process process = builder.start();
         String err = new String(process.getErrorStream().readAllBytes(), StandardCharsets.UTF_8);
         return new Run(process.waitFor(), "", err);
@@ -92,6 +93,16 @@ class HookSettingsTest {
         assertThat(server.authorizations).containsExactly("Bearer write.secret");
     }
 
+    @Test
+    void when_curl_is_missing_then_the_hook_says_so() throws Exception {
+        Files.writeString(files.resolve("cli.yaml"), "endpoints: [" + server.url() + "]\n");
+
+        Run run = hook(Map.of("PATH", files.toString()));
+
+        assertThat(run.exitCode()).isEqualTo(3);
+        assertThat(run.err()).hasLineCount(1).contains("curl is not on the PATH");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"cli.yaml", "write.token"})
     void when_a_file_is_utf_16_then_the_hook_names_the_cause(String name) throws Exception {
@@ -118,7 +129,7 @@ class HookSettingsTest {
 
         Run.with(user, "leader").expectFailure(3, "use https://");
         Run.with(user, "submit", "-e", DOWN + "," + server.url()).expectFailure(3, "use https://");
-        assertThat(hook("0").exitCode()).isEqualTo(3);
+        assertThat(hook(Map.of("HELIOGRAPH_SECONDS", "0")).exitCode()).isEqualTo(3);
 
         assertThat(server.authorizations).isEmpty();
     }

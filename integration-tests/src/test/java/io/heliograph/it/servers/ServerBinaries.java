@@ -119,7 +119,7 @@ public final class ServerBinaries {
             return Optional.empty();
         }
         if (CURRENT) {
-            requireSeries("zookeeper", "3.9", "version " + Version.getFullVersion());
+            requireSeries("zookeeper", "3.10", "version " + Version.getFullVersion());
             return Optional.of(System.getProperty("java.class.path"));
         }
         requireListed("zookeeper");

@@ -244,6 +244,11 @@ final class OrdinaryFailures {
             endLater(inject(kind, server));
             return;
         }
+        // they send ACKs while a distant replica is rebuilt, and stay in the set until a later marker has its ACK
+        sim.expect(
+                "L3: the master's neighbours have left the semi-sync set",
+                NOTICE_MILLIS,
+                () -> !hasMaster || there.stream().noneMatch(this::isInSemiSyncSet));
         Runnable failure = () -> {
             restoreNode = inject(kind, server);
             there.forEach(each -> down.put(each, () -> {}));
@@ -252,6 +257,10 @@ final class OrdinaryFailures {
         if (!hasMaster || isPostponed || !liveness.checkFailover(failure)) {
             failure.run();
         }
+    }
+
+    private boolean isInSemiSyncSet(SimServer server) {
+        return server != sim.master() && sim.cluster().roles().semiSyncSet().contains(server.address());
     }
 
     /** @param victims the master and its neighbours */

@@ -97,7 +97,7 @@ SERVE
 mysql_image() {
   shell mysql
   local home="$here/.servers/mysql-8.4"
-  copy "$work/mysql" "$home/bin/mysqld" "$home/lib/plugin"
+  copy "$work/mysql" "$home/bin/mysqld" "$home/lib/plugin" "$home/share/mysql"
   import mysql -c "ENV PATH=/bin:$home/bin"
 }
 

@@ -1,9 +1,9 @@
 /*
  * Slow and full disks, and jumping clocks, for integration-tests/faults.sh. LD_PRELOAD loads this library into a node.
  *
- * The file NODE_FAULTS contains four numbers of eight bytes, which the test changes at any time: milliseconds that each fsync
- * takes longer, whether the disk is full, seconds that the clock is ahead, and milliseconds that a thread is held up just before
- * it writes a full TLS record to a socket.
+ * The file NODE_FAULTS contains four numbers of eight bytes, which the test changes at any time: milliseconds that each
+ * fsync takes longer, whether the disk is full, seconds that the clock is ahead, and milliseconds that a thread is held
+ * up just before it writes a full TLS record to a socket.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

@@ -188,7 +188,8 @@ public record ClusterView(
         State down =
                 probes.stream().allMatch(each -> each.state() == State.REFUSING) ? State.REFUSING : State.UNREACHABLE;
         State state = response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? down : State.NOT_PROBED;
-        ProbeResult one = response.or(() -> probes.stream().filter(ProbeResult::isStalled).findFirst())
+        ProbeResult one = response.or(
+                        () -> probes.stream().filter(ProbeResult::isStalled).findFirst())
                 .orElse(probes.get(0));
         return ProbeResult.without(state, one.note())
                 .withStatus(ServerStatus.UNKNOWN.with(one.server().blockedWrites()))

@@ -132,9 +132,7 @@ class StalledDiskScenarioTest extends Scenario {
         // the verdict must last: a short one could begin a failover by chance
         start(Setup.semiSync(MYSQL, 3).timing(6_000, 0));
         last.setReceiveLag(lagMillis);
-        sim.nodes.stream()
-                .limit(nodes)
-                .forEach(node -> sim.network.cut(Network.host(db1), Network.host(node)));
+        sim.nodes.stream().limit(nodes).forEach(node -> sim.network.cut(Network.host(db1), Network.host(node)));
         sim.distanceMillis[db2.index()] = 40; // so that the nodes' probes of it take turns
         sim.run(10_000 + lagMillis);
 

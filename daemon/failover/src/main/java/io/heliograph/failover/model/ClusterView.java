@@ -147,7 +147,7 @@ public record ClusterView(
             Collection<Map<HostPort, ProbeResult>> reports,
             long freshMillis) {
         return source != null
-                && report.getOrDefault(source, ProbeResult.NOT_PROBED).isStalled()
+                && report.getOrDefault(source, ProbeResult.NOT_PROBED).isDownWithStalledDisk()
                 && reports.stream()
                         .map(each -> each.getOrDefault(source, ProbeResult.NOT_PROBED))
                         .noneMatch(each -> each.isReachable() && each.ageMillis() <= freshMillis);
@@ -188,8 +188,9 @@ public record ClusterView(
         State down =
                 probes.stream().allMatch(each -> each.state() == State.REFUSING) ? State.REFUSING : State.UNREACHABLE;
         State state = response.isPresent() ? State.FAILED : 2 * probes.size() > voters ? down : State.NOT_PROBED;
-        ProbeResult one = response.or(
-                        () -> probes.stream().filter(ProbeResult::isStalled).findFirst())
+        ProbeResult one = response.or(() -> probes.stream()
+                        .filter(ProbeResult::isDownWithStalledDisk)
+                        .findFirst())
                 .orElse(probes.get(0));
         return ProbeResult.without(state, one.note())
                 .withStatus(ServerStatus.UNKNOWN.with(one.server().blockedWrites()))

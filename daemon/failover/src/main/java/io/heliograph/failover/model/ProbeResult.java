@@ -131,8 +131,11 @@ public record ProbeResult(
         return state == State.UNREACHABLE || state == State.REFUSING;
     }
 
-    /** Whether it counts as down because its disk has stalled. No other such server has blocked writes. */
-    public boolean isStalled() {
+    /**
+     * Whether it counts as down because its disk has stalled. The result of a server that is really down has no status,
+     * and so no blocked writes.
+     */
+    public boolean isDownWithStalledDisk() {
         return isDown() && server.blockedWrites() != null;
     }
 

@@ -116,7 +116,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
 
     /** A server whose disk has stalled counts as dead, although it runs. */
     private Remedy ifStalled(HostPort server) {
-        return at(server).isStalled() ? Advice.repairDisk(server) : Remedy.NONE;
+        return at(server).isDownWithStalledDisk() ? Advice.repairDisk(server) : Remedy.NONE;
     }
 
     // ---- the master

@@ -68,7 +68,7 @@ public final class KnownServers {
                         && !view.isHeardByReplica(published)
                         && !view.secondAddresses().containsValue(published)
                         // a stalled master still sends its old events
-                        && (master.isStalled()
+                        && (master.isDownWithStalledDisk()
                                 || master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS));
     }
 

@@ -62,7 +62,7 @@ class ClusterViewTest {
         ClusterView withoutRoute = withOtherNodeSeeing.apply(silent);
         ClusterView recovered = withOtherNodeSeeing.apply(ProbeResult.reachable(true, null, false));
 
-        assertThat(withoutRoute.get(DB1).isStalled()).isTrue();
+        assertThat(withoutRoute.get(DB1).isDownWithStalledDisk()).isTrue();
         assertThat(withoutRoute.get(db2).ageMillis()).isEqualTo(900);
         assertThat(recovered.get(db2).ageMillis()).isEqualTo(100);
     }

@@ -1,6 +1,7 @@
 package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.failover.db.Operation;
@@ -22,8 +23,9 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,41 +35,85 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ha")
 class KilledTlsClientIT {
     private static final int CLIENTS = 4;
+    private static final String SENDERS = "select count(*) from information_schema.processlist"
+            + " where state = 'Sending to client' and info like 'select repeat%'";
+
+    @TempDir
+    private Path directory;
+
+    private Impairment host;
+    private MySqlServer server;
+    private DatabaseProbe node;
+    private MySqlAdmin admin;
+    private ServerStatus status;
+
+    @BeforeEach
+    void start() throws Exception {
+        host = new Impairment(directory);
+        server = startImpaired(directory);
+        server.run(
+                "create user " + MariaDbReplicas.ADMIN + " identified by '" + MariaDbReplicas.PASSWORD + "'",
+                "grant all on *.* to " + MariaDbReplicas.ADMIN);
+        node = RealPair.newNode();
+        admin = new MySqlAdmin(HostPort.parse(server.address()), node, () -> null);
+        status = admin.status();
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        admin.close();
+        node.close();
+        server.close();
+    }
 
     @Test
-    void when_a_fence_kills_clients_in_the_middle_of_a_response_then_mysql_starts_again(@TempDir Path directory)
-            throws Exception {
-        Impairment host = new Impairment(directory);
-        try (MySqlServer server = startImpaired(directory);
-                DatabaseProbe node = RealPair.newNode();
-                MySqlAdmin admin = new MySqlAdmin(HostPort.parse(server.address()), node, () -> null)) {
-            server.run(
-                    "create user " + MariaDbReplicas.ADMIN + " identified by '" + MariaDbReplicas.PASSWORD + "'",
-                    "grant all on *.* to " + MariaDbReplicas.ADMIN);
-            ServerStatus status = admin.status();
-            host.holdUpSenders(Duration.ofSeconds(1), Duration.ofMillis(1_500));
-            for (int client = 0; client < CLIENTS; client++) {
-                Thread.startVirtualThread(() -> readUntilKilled(server));
-            }
-            String senders = "select count(*) from information_schema.processlist where state = 'Sending to client'"
-                    + " and info like 'select repeat%'";
-            await().atMost(Patience.seconds(30))
-                    .until(() -> query(server, senders).equals(String.valueOf(CLIENTS)));
+    void when_a_fence_kills_clients_in_the_middle_of_a_response_then_it_waits_for_them() throws Exception {
+        holdUpClients(Duration.ofSeconds(1));
 
-            for (Operation<?> step : List.of(new Operation.Fence(), new Operation.PersistFence())) {
-                admin.execute(step, () -> true, _ -> status, _ -> SourceTls.unverified(false));
-            }
+        execute(new Operation.Fence());
 
-            host.end();
-            server.stop();
-            server.startWithoutWaiting();
-            await().atMost(Patience.seconds(90))
-                    .failFast(() ->
-                            assertThat(server.isAlive()).as(server::lastLines).isTrue())
-                    .ignoreExceptionsInstanceOf(SQLException.class)
-                    .untilAsserted(() -> assertThat(query(server, "select @@global.super_read_only"))
-                            .isEqualTo("1"));
+        assertThat(query(server, SENDERS)).isEqualTo("0");
+        execute(new Operation.PersistFence());
+        assertRestartsFenced();
+    }
+
+    @Test
+    void when_killed_clients_keep_their_sockets_then_the_fence_holds_and_is_persisted_later() throws Exception {
+        holdUpClients(Duration.ofSeconds(15));
+
+        execute(new Operation.Fence());
+
+        assertThat(query(server, "select @@global.super_read_only")).isEqualTo("1");
+        assertThatIOException()
+                .isThrownBy(() -> execute(new Operation.PersistFence()))
+                .withMessage("a killed connection still uses its socket");
+        await().atMost(Patience.seconds(30)).until(() -> query(server, SENDERS).equals("0"));
+        execute(new Operation.PersistFence());
+        assertRestartsFenced();
+    }
+
+    private void holdUpClients(Duration time) {
+        host.holdUpSenders(time, Duration.ofMillis(1_500));
+        for (int client = 0; client < CLIENTS; client++) {
+            Thread.startVirtualThread(() -> readUntilKilled(server));
         }
+        await().atMost(Patience.seconds(30)).until(() -> query(server, SENDERS).equals(String.valueOf(CLIENTS)));
+    }
+
+    private void execute(Operation<?> step) throws Exception {
+        admin.execute(step, () -> true, _ -> status, _ -> SourceTls.unverified(false));
+    }
+
+    private void assertRestartsFenced() {
+        host.end();
+        server.stop();
+        server.startWithoutWaiting();
+        await().atMost(Patience.seconds(90))
+                .failFast(
+                        () -> assertThat(server.isAlive()).as(server::lastLines).isTrue())
+                .ignoreExceptionsInstanceOf(SQLException.class)
+                .untilAsserted(() -> assertThat(query(server, "select @@global.super_read_only"))
+                        .isEqualTo("1"));
     }
 
     private static MySqlServer startImpaired(Path directory) {

@@ -39,6 +39,7 @@ final class Measures {
         if (admin.run("select 1 from performance_schema.persisted_variables"
                         + " where variable_name = 'super_read_only' and variable_value in ('ON', '1')")
                 .isEmpty()) {
+            admin.session().requireReleasedSockets();
             admin.change("set persist init_replica = concat(" + FENCE_MARK
                     + ", coalesce(@@global.init_replica, '')), persist super_read_only = 1");
         }

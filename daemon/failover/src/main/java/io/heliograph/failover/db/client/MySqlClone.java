@@ -152,6 +152,7 @@ public final class MySqlClone implements AutoCloseable {
             MySqlAdmin.stopReplication(admin);
         }
         new Fencing(admin).disconnectClients(TIMEOUT);
+        admin.session().requireReleasedSockets();
         admin.change("set persist super_read_only = 1");
         admin.set("super_read_only", "0");
     }

@@ -145,25 +145,24 @@ final class ServerSession implements AutoCloseable {
     }
 
     /**
-     * Kills connections in the given order, normally in one round trip. Afterwards, a statement may open files: see
-     * {@link Flavor#closesSocketsInUse}.
+     * Kills connections in the given order, normally in one round trip. Waits for their threads to leave their sockets,
+     * but does not fail if they stay, because a fence must go on.
      *
      * @throws ServerError if one cannot be killed, after the others have been
      */
     void kill(List<String> ids) throws ServerError, IOException {
+        if (ids.isEmpty()) {
+            return;
+        }
         ServerError failure = null;
         var responses = ids.stream().map(id -> send("kill " + id)).toList();
-        var socketUsers = findSocketUsers(ids);
+        awaitReleasedSockets("id in (" + String.join(", ", ids) + ")");
         for (var response : responses) {
             try {
                 await(response, KILL_TIMEOUT);
             } catch (ServerError e) {
                 failure = e.code().equals(UNKNOWN_THREAD_ERROR) ? failure : e;
             }
-        }
-        long end = System.nanoTime() + SOCKET_RELEASE_TIME.toNanos();
-        while (!await(socketUsers, KILL_TIMEOUT).isEmpty() && System.nanoTime() < end) {
-            socketUsers = findSocketUsers(ids);
         }
         if (failure != null && failure.code().equals(KILL_DENIED_ERROR)) {
             throw new ServerError(
@@ -174,15 +173,37 @@ final class ServerSession implements AutoCloseable {
         }
     }
 
-    /** Finds a killed thread that still uses its socket. One that commits or rolls back will not touch it again. */
-    private CompletableFuture<List<Map<String, String>>> findSocketUsers(List<String> ids) {
-        if (ids.isEmpty() || !flavor().closesSocketsInUse()) {
-            return CompletableFuture.completedFuture(List.of());
+    /**
+     * Call before {@code SET PERSIST}, whose file the server needs to start. It covers everyone's kills.
+     *
+     * @throws NotSent if a killed thread could write into that file; see {@link Flavor#closesSocketsInUse}
+     */
+    void requireReleasedSockets() throws ServerError, IOException {
+        if (!awaitReleasedSockets("true")) {
+            throw new NotSent("a killed connection still uses its socket");
         }
-        post("do sleep(0.002)"); // most threads end meanwhile, which saves a round trip
-        return send("select id from information_schema.processlist where id in (" + String.join(", ", ids) + ")"
-                + " and command = 'Killed' and state in ('login', 'Sending to client', 'Receiving from client', '')"
-                + " limit 1");
+    }
+
+    /**
+     * A killed thread that commits or rolls back will not touch its socket again.
+     *
+     * @param threads a condition on the process list
+     * @return false if the time ran out first
+     */
+    private boolean awaitReleasedSockets(String threads) throws ServerError, IOException {
+        if (!flavor().closesSocketsInUse()) {
+            return true;
+        }
+        String users = "select id from information_schema.processlist where " + threads + " and command = 'Killed'"
+                + " and state in ('login', 'Sending to client', 'Receiving from client', '') limit 1";
+        long end = System.nanoTime() + SOCKET_RELEASE_TIME.toNanos();
+        do {
+            post("do sleep(0.002)"); // most threads end meanwhile, which saves a round trip
+            if (run(users, KILL_TIMEOUT).isEmpty()) {
+                return true;
+            }
+        } while (System.nanoTime() < end);
+        return false;
     }
 
     static List<String> ids(List<Map<String, String>> processes) {

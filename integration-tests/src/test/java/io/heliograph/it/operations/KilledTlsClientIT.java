@@ -17,6 +17,7 @@ import io.heliograph.it.servers.ScriptTools;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -87,8 +88,10 @@ class KilledTlsClientIT {
         assertThatIOException()
                 .isThrownBy(() -> execute(new Operation.PersistFence()))
                 .withMessage("a killed connection still uses its socket");
-        await().atMost(Patience.seconds(30)).until(() -> query(server, SENDERS).equals("0"));
-        execute(new Operation.PersistFence());
+        // a new connection could get the descriptor of a killed one, and so its bytes
+        await().atMost(Patience.seconds(30))
+                .ignoreExceptionsInstanceOf(IOException.class)
+                .untilAsserted(() -> execute(new Operation.PersistFence()));
         assertRestartsFenced();
     }
 

@@ -19,6 +19,7 @@ import io.heliograph.testing.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -123,6 +124,52 @@ abstract class MeasuresContract {
         assertThat(probe.isValid(5)).isTrue();
         assertThat(applicationWithThatUser.isValid(5)).isFalse();
         assertThat(application.isValid(5)).isFalse();
+    }
+
+    /** The statement is that of Heliograph's own user, which a fence spares. It outlasts the usual wait for a lock. */
+    @Test
+    void when_a_statement_outlasts_the_fence_then_no_queued_write_succeeds_without_an_ack() throws Exception {
+        servers.run(1, "create table if not exists lasting (n int)");
+        String database = servers.run(1, "select database()").get(0);
+        servers.administer(1, "grant insert on " + database + ".lasting to " + MariaDbReplicas.ADMIN);
+        List<CompletableFuture<Boolean>> commits = new ArrayList<>(blockCommits(1));
+        String lasting = "insert into lasting values (sleep(13))";
+        CompletableFuture<?> statement =
+                CompletableFuture.runAsync(() -> runUntilKilled(lasting), Thread::startVirtualThread);
+        servers.eventually(() -> assertThat(
+                        servers.run(1, "select id from information_schema.processlist where info = '" + lasting + "'"))
+                .isNotEmpty());
+
+        CompletableFuture<?> fencing = CompletableFuture.runAsync(this::fenceUntilDone, Thread::startVirtualThread);
+        long end = System.nanoTime() + Patience.seconds(60).toNanos();
+        while (!fencing.isDone() && System.nanoTime() < end) {
+            commits.add(servers.write(1));
+            Thread.sleep(300);
+        }
+
+        assertThat(fencing).isCompleted();
+        assertThat(statement).succeedsWithin(Patience.seconds(10));
+        assertThat(servers.read(1).isWritable()).isFalse();
+        assertThat(commits)
+                .hasSizeGreaterThan(20)
+                .allSatisfy(commit ->
+                        assertThat(commit).succeedsWithin(Patience.seconds(10)).isEqualTo(false));
+    }
+
+    private void fenceUntilDone() {
+        Outcome<?> fence;
+        do {
+            servers.readReportsLostLock(1); // as each round of a leader does
+            fence = servers.execute(1, new Operation.Fence());
+        } while (fence.state() != Outcome.State.OK);
+    }
+
+    private void runUntilKilled(String sql) {
+        try {
+            servers.runAs(MariaDbReplicas.ADMIN, sql);
+        } catch (SQLException killed) {
+            // as soon as it commits
+        }
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -40,6 +41,17 @@ final class Fencing {
 
     static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
             + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
+
+    /** Matches the connection of a fence while its {@code set global read_only} waits. */
+    private static final String QUEUES_WRITES =
+            "id = is_used_lock('" + AdminSession.LOCK + "') and state like 'Waiting for %'";
+
+    /** Such a thread delays {@code read_only}. One that was killed between two statements does not. */
+    private static final String ROLLS_BACK_STATEMENT = "info is not null and id in"
+            + " (select trx_mysql_thread_id from information_schema.innodb_trx where trx_state = 'ROLLING BACK')";
+
+    /** The time for which a fence queues the writes of a semi-sync master. It outlasts all other steps of the fence. */
+    private static final Duration QUEUE_TIME = STATEMENT_TIMEOUT.multipliedBy(3);
 
     /**
      * A busy application writes again within this time of being disconnected. The periodic probes find a slower one.
@@ -187,47 +199,67 @@ final class Fencing {
         ServerSession locked = admin.session();
         admin.checkGuard();
         long begin = System.nanoTime();
+        if (admin.last().isSemiSyncMaster()) {
+            locked.post("set session lock_wait_timeout = " + QUEUE_TIME.toSeconds());
+        }
         CompletableFuture<?> settingReadOnly = locked.send(readOnly());
-        String semiSync = "set global " + admin.last().semiSyncVariable(true, "enabled");
-        boolean hasDisabledSemiSync = false;
+        locked.post(AdminSession.SESSION_SETTINGS);
         Duration timeout = STATEMENT_TIMEOUT;
         try (ServerSession other = admin.connect()) {
             ServerSession.completesWithin(settingReadOnly, READ_ONLY_LOCK_DELAY);
+            // asked before the kills, because a client that reconnects after them must find the queue
+            boolean areWritesQueued =
+                    !settingReadOnly.isDone() && admin.last().isSemiSyncMaster() && hasThread(other, QUEUES_WRITES);
             // the clients of a server that stays writable would only reconnect
             if (!settingReadOnly.isCompletedExceptionally()) {
                 killClients(other, TIMEOUT, () -> readCommitsWithoutAck(other, withoutAck));
             }
             if (!settingReadOnly.isDone() && admin.last().isSemiSyncMaster()) {
+                timeout = TIMEOUT; // when a stalled disk returns, only the next attempt ends its commits
                 killCommittingClients(other);
                 if (!admin.flavor().keepsKilledCommits()) {
                     // semi-sync should stay on, because it also blocks the clients that read_only lets through
                     ServerSession.completesWithin(settingReadOnly, KILLED_COMMIT_TIME);
                 }
                 // if the statement has ended, it may have failed, and the server may still be writable
-                if (!settingReadOnly.isDone() && isAnyAckAwaited(other)) {
-                    admin.checkGuard();
-                    hasDisabledSemiSync = true;
-                    other.run(semiSync + " = 0", STATEMENT_TIMEOUT);
-                } else {
-                    timeout = TIMEOUT; // when a stalled disk returns, only the next attempt ends its commits
+                if (areWritesQueued && !settingReadOnly.isDone() && areOnlyAcksAwaited(other)) {
+                    releaseKilledCommits(other, settingReadOnly);
                 }
             }
         } finally {
-            try {
-                admin.finish(locked, readOnly(), settingReadOnly, begin, timeout);
-            } finally {
-                boolean isReadOnly = settingReadOnly.isDone() && !settingReadOnly.isCompletedExceptionally();
-                if (hasDisabledSemiSync && !isReadOnly) {
-                    restoreSemiSync(semiSync + " = 1");
-                }
-            }
+            admin.finish(locked, readOnly(), settingReadOnly, begin, timeout);
         }
     }
 
-    /** Commits that wait for a stalled disk must still find semi-sync on when it returns. */
-    private static boolean isAnyAckAwaited(ServerSession via) throws ServerError, IOException {
-        return !via.run("select id from information_schema.processlist where " + WAITS_FOR_ACK + " limit 1", TIMEOUT)
+    /**
+     * Whether turning semi-sync off would complete the fence. Commits that wait for a stalled disk must still find it on
+     * when that returns, and a killed statement can roll back for hours.
+     */
+    private static boolean areOnlyAcksAwaited(ServerSession via) throws ServerError, IOException {
+        return hasThread(via, WAITS_FOR_ACK) && !hasThread(via, ROLLS_BACK_STATEMENT);
+    }
+
+    private static boolean hasThread(ServerSession via, String condition) throws ServerError, IOException {
+        return !via.run("select id from information_schema.processlist where " + condition + " limit 1", TIMEOUT)
                 .isEmpty();
+    }
+
+    /**
+     * Turns semi-sync off. Only the pending statement then keeps the queued writes from succeeding without an ACK, so
+     * semi-sync returns before that statement can time out.
+     */
+    private void releaseKilledCommits(ServerSession via, CompletableFuture<?> settingReadOnly)
+            throws ServerError, IOException {
+        String semiSync = "set global " + admin.last().semiSyncVariable(true, "enabled");
+        admin.checkGuard();
+        try {
+            via.run(semiSync + " = 0", TIMEOUT);
+            ServerSession.completesWithin(settingReadOnly, TIMEOUT);
+        } finally {
+            if (settingReadOnly.state() != Future.State.SUCCESS) {
+                restoreSemiSync(semiSync + " = 1");
+            }
+        }
     }
 
     /** Carries out {@link Operation.DisconnectClients}. */

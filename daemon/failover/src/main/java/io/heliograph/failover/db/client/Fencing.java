@@ -253,7 +253,7 @@ final class Fencing {
         String semiSync = "set global " + admin.last().semiSyncVariable(true, "enabled");
         admin.checkGuard();
         try {
-            via.run(semiSync + " = 0", TIMEOUT);
+            admin.finish(via, semiSync + " = 0", via.send(semiSync + " = 0"), System.nanoTime(), TIMEOUT);
             ServerSession.completesWithin(settingReadOnly, TIMEOUT);
         } finally {
             if (settingReadOnly.state() != Future.State.SUCCESS) {
@@ -294,7 +294,7 @@ final class Fencing {
      */
     private void restoreSemiSync(String sql) {
         try (ServerSession other = admin.connect()) {
-            other.run(sql, STATEMENT_TIMEOUT);
+            admin.finish(other, sql, other.send(sql), System.nanoTime(), STATEMENT_TIMEOUT);
         } catch (ServerError | IOException e) {
             LOG.warn("{} may be writable without semi-sync: {} failed: {}", admin.address(), sql, e.getMessage());
         }

@@ -232,8 +232,8 @@ final class Fencing {
     }
 
     /**
-     * Whether turning semi-sync off would complete the fence. Commits that wait for a stalled disk must still find it on
-     * when that returns, and a killed statement can roll back for hours.
+     * Whether turning semi-sync off would complete the fence. Commits that wait for a stalled disk must still find it
+     * on when that returns, and a killed statement can roll back for hours.
      */
     private static boolean areOnlyAcksAwaited(ServerSession via) throws ServerError, IOException {
         return hasThread(via, WAITS_FOR_ACK) && !hasThread(via, ROLLS_BACK_STATEMENT);
@@ -253,7 +253,7 @@ final class Fencing {
         String semiSync = "set global " + admin.last().semiSyncVariable(true, "enabled");
         admin.checkGuard();
         try {
-            admin.finish(via, semiSync + " = 0", via.send(semiSync + " = 0"), System.nanoTime(), TIMEOUT);
+            admin.finish(via, semiSync + " = 0", via.send(semiSync + " = 0"), System.nanoTime(), STATEMENT_TIMEOUT);
             ServerSession.completesWithin(settingReadOnly, TIMEOUT);
         } finally {
             if (settingReadOnly.state() != Future.State.SUCCESS) {

@@ -146,7 +146,7 @@ final class ServerSession implements AutoCloseable {
 
     /**
      * Kills connections in the given order, normally in one round trip. Waits for their threads to leave their sockets,
-     * but does not fail if they stay, because a fence must go on.
+     * but does not fail if they stay, because a fence must continue.
      *
      * @throws ServerError if one cannot be killed, after the others have been
      */

@@ -257,7 +257,7 @@ final class Fencing {
             ServerSession.completesWithin(settingReadOnly, TIMEOUT);
         } finally {
             if (settingReadOnly.state() != Future.State.SUCCESS) {
-                restoreSemiSync(semiSync + " = 1");
+                restoreSemiSync(via, semiSync + " = 1");
             }
         }
     }
@@ -291,9 +291,11 @@ final class Fencing {
 
     /**
      * After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits.
+     *
+     * @param via is closed afterwards; the queued clients may have left no room for a new connection
      */
-    private void restoreSemiSync(String sql) {
-        try (ServerSession other = admin.connect()) {
+    private void restoreSemiSync(ServerSession via, String sql) {
+        try (ServerSession other = via.isOpen() ? via : admin.connect()) {
             admin.finish(other, sql, other.send(sql), System.nanoTime(), STATEMENT_TIMEOUT);
         } catch (ServerError | IOException e) {
             LOG.warn("{} may be writable without semi-sync: {} failed: {}", admin.address(), sql, e.getMessage());

@@ -39,6 +39,10 @@ class AdminConnectionsTest {
     private static final Logins LOGINS = server -> new DatabaseLogin("helio", "any", null, false);
     private static final Operation<Boolean> PROMOTE = new Operation.Promote(0, 0);
 
+    // parts of a fence's queries of the process list
+    private static final String AWAITS_ACK = "where state like 'Waiting for semi-sync%'";
+    private static final String QUEUES_WRITES = "where id = is_used_lock(";
+
     private final DatabaseProbe probe = DatabaseProbe.mysql(LOGINS, LOGINS, Patience.seconds(1));
     private final AdminConnections admin = connections();
     /** Ends every {@link #hold}. */
@@ -183,7 +187,7 @@ class AdminConnectionsTest {
         master.fault = sql -> {
             if (!sql.equals("set global read_only = 1")) {
                 // a commit that outlives the kills still waits for its ACK
-                master.clients = sql.contains("where state like 'Waiting for semi-sync%'") ? 1 : 0;
+                master.clients = sql.contains(AWAITS_ACK) || sql.contains(QUEUES_WRITES) ? 1 : 0;
                 return null;
             }
             await().until(() -> !master.isOn("rpl_semi_sync_master_enabled"));
@@ -197,8 +201,15 @@ class AdminConnectionsTest {
         assertThat(master.isOn("rpl_semi_sync_master_enabled")).isTrue();
     }
 
-    @Test
-    void when_a_fence_hangs_and_no_commit_waits_for_an_ack_then_semi_sync_stays_on() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"no commit waits", "writes are not queued yet", "a statement rolls back"})
+    void when_more_than_missing_acks_delays_a_fence_then_semi_sync_stays_on(String cause) throws IOException {
+        List<String> threads =
+                switch (cause) {
+                    case "no commit waits" -> List.of(QUEUES_WRITES);
+                    case "writes are not queued yet" -> List.of(AWAITS_ACK);
+                    default -> List.of(QUEUES_WRITES, AWAITS_ACK, "ROLLING BACK");
+                };
         start(true);
         master.semiSync(true);
         read(master);
@@ -209,6 +220,7 @@ class AdminConnectionsTest {
                 await().during(Duration.ofSeconds(2)).until(() -> true);
                 return "error: lock wait timeout exceeded";
             }
+            master.clients = threads.stream().anyMatch(sql::contains) ? 1 : 0;
             return null;
         };
 

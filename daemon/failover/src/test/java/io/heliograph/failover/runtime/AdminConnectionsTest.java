@@ -204,12 +204,11 @@ class AdminConnectionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"no commit waits", "writes are not queued yet", "a statement rolls back"})
     void when_more_than_missing_acks_delays_a_fence_then_semi_sync_stays_on(String cause) throws IOException {
-        List<String> threads =
-                switch (cause) {
-                    case "no commit waits" -> List.of(QUEUES_WRITES);
-                    case "writes are not queued yet" -> List.of(AWAITS_ACK);
-                    default -> List.of(QUEUES_WRITES, AWAITS_ACK, "ROLLING BACK");
-                };
+        List<String> threads = switch (cause) {
+            case "no commit waits" -> List.of(QUEUES_WRITES);
+            case "writes are not queued yet" -> List.of(AWAITS_ACK);
+            default -> List.of(QUEUES_WRITES, AWAITS_ACK, "ROLLING BACK");
+        };
         start(true);
         master.semiSync(true);
         read(master);

@@ -100,6 +100,18 @@ class InitializedNodeTest {
     }
 
     @Test
+    void when_clusters_are_described_with_c_then_each_counts_its_servers() {
+        done("cluster add single 127.0.0.41:1");
+        done("cluster add pair 127.0.0.42:1 --server 127.0.0.43:1");
+
+        assertThat(done("-c api -path cluster-info/alias/single")).contains("\"CountInstances\":1,");
+        assertThat(done("-c api -path cluster-info/alias/pair")).contains("\"CountInstances\":2,");
+
+        done("-c forget-cluster -alias single");
+        done("-c forget-cluster -alias pair");
+    }
+
+    @Test
     void when_a_token_is_limited_to_some_clusters_then_it_can_rename_only_among_them() {
         done("cluster add eu-1 127.0.0.33:3306");
         Path token = directory.resolve("eu.token");

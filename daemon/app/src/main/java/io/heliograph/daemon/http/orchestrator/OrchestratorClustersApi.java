@@ -137,12 +137,14 @@ public record OrchestratorClustersApi(
         return cluster.master().address().toString();
     }
 
+    /** Needs no probes, which would cost a turn of the controller for each cluster. */
     private ObjectNode info(RegisteredCluster cluster) {
+        boolean isMasterListed = cluster.servers().contains(cluster.master().address());
         return Json.object()
                 .put("ClusterName", name(cluster))
                 .put("ClusterAlias", cluster.alias())
                 .put("ClusterDomain", "")
-                .put("CountInstances", instances(cluster).size())
+                .put("CountInstances", cluster.servers().size() + (isMasterListed ? 0 : 1))
                 .put("HeuristicLag", 0)
                 .put("HasAutomatedMasterRecovery", cluster.policy().isAutomatic())
                 .put("HasAutomatedIntermediateMasterRecovery", cluster.policy().isAutomatic());

@@ -146,7 +146,7 @@ public final class Advice {
 
     public static Remedy makeReadOnly(HostPort server) {
         return Remedy.of(
-                "Make " + server + " read-only. If that hangs, end it with kill -9.", Commands.makeReadOnly(server));
+                "Make " + server + " read-only. If that hangs, kill -9 the server.", Commands.makeReadOnly(server));
     }
 
     /** For an old master that answers with an error. */

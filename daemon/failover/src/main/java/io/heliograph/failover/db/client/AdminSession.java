@@ -164,7 +164,7 @@ final class AdminSession implements AutoCloseable {
                 .get("owner");
         if (owner != null) {
             open.kill(List.of(owner));
-            LOG.info("{}: killed the previous leader's connection to take its lock", address);
+            LOG.info("{}: killed an earlier connection that still held the lock", address);
         }
         if (!isGranted(open.await(requestLock(open, 2), TIMEOUT))) {
             throw new ServerError("", "another node holds the reparent lock");

@@ -50,6 +50,9 @@ final class Fencing {
     private static final String ROLLS_BACK_STATEMENT = "info is not null and id in"
             + " (select trx_mysql_thread_id from information_schema.innodb_trx where trx_state = 'ROLLING BACK')";
 
+    /** The server renews {@code innodb_trx} only if nobody has read it for 100 ms. */
+    private static final Duration ROLLBACK_POLL_INTERVAL = Duration.ofMillis(250);
+
     /** The time for which a fence queues the writes of a semi-sync master. It outlasts all other steps of the fence. */
     private static final Duration QUEUE_TIME = STATEMENT_TIMEOUT.multipliedBy(3);
 
@@ -221,8 +224,12 @@ final class Fencing {
                     // semi-sync should stay on, because it also blocks the clients that read_only lets through
                     ServerSession.completesWithin(settingReadOnly, KILLED_COMMIT_TIME);
                 }
-                // if the statement has ended, it may have failed, and the server may still be writable
-                if (areWritesQueued && !settingReadOnly.isDone() && areOnlyAcksAwaited(other)) {
+                // commits that wait for a stalled disk instead must still find semi-sync on when it returns
+                if (areWritesQueued
+                        && awaitRollbacks(other, settingReadOnly, begin + STATEMENT_TIMEOUT.toNanos())
+                        && hasThread(other, WAITS_FOR_ACK)
+                        // if the statement has ended, it may have failed, and the server may still be writable
+                        && !settingReadOnly.isDone()) {
                     releaseKilledCommits(other, settingReadOnly);
                 }
             }
@@ -232,11 +239,21 @@ final class Fencing {
     }
 
     /**
-     * Whether turning semi-sync off would complete the fence. Commits that wait for a stalled disk must still find it
-     * on when that returns, and a killed statement can roll back for hours.
+     * Keeps the writes queued while a killed statement rolls back, which can take hours. Between two attempts of a
+     * fence, they reach their commits, and become errant.
+     *
+     * @param end by {@link System#nanoTime}
+     * @return false if that time came first, or {@code settingReadOnly} ended meanwhile
      */
-    private static boolean areOnlyAcksAwaited(ServerSession via) throws ServerError, IOException {
-        return hasThread(via, WAITS_FOR_ACK) && !hasThread(via, ROLLS_BACK_STATEMENT);
+    private boolean awaitRollbacks(ServerSession via, CompletableFuture<?> settingReadOnly, long end)
+            throws ServerError, IOException {
+        while (hasThread(via, ROLLS_BACK_STATEMENT)) {
+            admin.checkGuard();
+            if (System.nanoTime() > end || ServerSession.completesWithin(settingReadOnly, ROLLBACK_POLL_INTERVAL)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private static boolean hasThread(ServerSession via, String condition) throws ServerError, IOException {

@@ -104,8 +104,8 @@ class InitializedNodeTest {
         done("cluster add single 127.0.0.41:1");
         done("cluster add pair 127.0.0.42:1 --server 127.0.0.43:1");
 
-        assertThat(done("-c api -path cluster-info/alias/single")).contains("\"CountInstances\":1,");
-        assertThat(done("-c api -path cluster-info/alias/pair")).contains("\"CountInstances\":2,");
+        assertThat(done("-c api -path cluster-info/alias/single")).contains("\"CountInstances\": 1,");
+        assertThat(done("-c api -path cluster-info/alias/pair")).contains("\"CountInstances\": 2,");
 
         done("-c forget-cluster -alias single");
         done("-c forget-cluster -alias pair");

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -199,6 +200,27 @@ class AdminConnectionsTest {
 
         assertThat(released).as("semi-sync was disabled").isDone();
         assertThat(master.isOn("rpl_semi_sync_master_enabled")).isTrue();
+    }
+
+    @Test
+    void when_a_rollback_ends_during_a_fence_then_the_same_attempt_completes() throws IOException {
+        start(true);
+        master.semiSync(true);
+        read(master);
+        AtomicInteger polls = new AtomicInteger();
+        master.fault = sql -> {
+            if (sql.equals("set global read_only = 1")) {
+                await().until(() -> !master.isOn("rpl_semi_sync_master_enabled"));
+            } else {
+                boolean rollsBack = sql.contains("ROLLING BACK") && polls.incrementAndGet() < 3;
+                master.clients = rollsBack || sql.contains(AWAITS_ACK) || sql.contains(QUEUES_WRITES) ? 1 : 0;
+            }
+            return null;
+        };
+
+        assertThat(execute(master, new Operation.Fence()).state()).isEqualTo(State.OK);
+
+        assertThat(polls).hasValue(3);
     }
 
     @ParameterizedTest

@@ -50,7 +50,7 @@ final class Fencing {
     private static final String ROLLS_BACK_STATEMENT = "info is not null and id in"
             + " (select trx_mysql_thread_id from information_schema.innodb_trx where trx_state = 'ROLLING BACK')";
 
-    /** The server renews {@code innodb_trx} only if nobody has read it for 100 ms. */
+    /** The server renews {@code innodb_trx} only if no client has read it for 100 ms. */
     private static final Duration ROLLBACK_POLL_INTERVAL = Duration.ofMillis(250);
 
     /** The time for which a fence queues the writes of a semi-sync master. It outlasts all other steps of the fence. */

@@ -149,6 +149,12 @@ public final class Advice {
                 "Make " + server + " read-only. If that hangs, kill -9 the server.", Commands.makeReadOnly(server));
     }
 
+    /** For an old master whose writes hang. */
+    public static Remedy awaitFence(HostPort server) {
+        return Remedy.of("The leader keeps trying to fence " + server
+                + "; a statement that rolls back delays that. If you cannot wait, kill -9 the server.");
+    }
+
     /** For an old master that answers with an error. */
     public static Remedy fenceByHand(HostPort server) {
         return Remedy.of(

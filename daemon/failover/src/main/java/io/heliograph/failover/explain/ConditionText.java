@@ -73,6 +73,10 @@ public final class ConditionText {
         return server + " was replaced as the master, but is not fenced";
     }
 
+    public static String commitsNothing(HostPort server) {
+        return "the writes on " + server + " hang";
+    }
+
     public static String bypassesReadOnly(HostPort server) {
         return server + " commits writes although it is read-only";
     }

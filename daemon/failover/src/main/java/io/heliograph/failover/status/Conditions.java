@@ -127,13 +127,13 @@ public record Conditions(
                 .toList());
         if (isCommittingAlone()) {
             all.add(committingAlone());
-        } else if (!acknowledgingNeighbours.isEmpty() && hasWorkingMaster()) {
+        } else if (!acknowledgingNeighbours.isEmpty() && hasWritableMaster()) {
             all.add(neighbourAcks());
         }
         if (hasWorkingMaster()) {
             unavailableFailover().map(each -> unsettledReparent().orElse(each)).ifPresent(all::add);
         }
-        if ((hasWorkingMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
+        if ((hasWritableMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
                 && cluster.roles().master().isSemiSyncLeftOn()) {
             all.add(new ActiveCondition(
                     Condition.UNMET_PREREQUISITE, null, ConditionText.semiSyncLeftOn(master()), Advice.END_SEMI_SYNC));
@@ -425,7 +425,7 @@ public record Conditions(
     }
 
     private boolean isCommittingAlone() {
-        return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE && hasWorkingMaster();
+        return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE && hasWritableMaster();
     }
 
     private ActiveCondition committingAlone() {
@@ -498,6 +498,15 @@ public record Conditions(
 
     private boolean hasWorkingMaster() {
         return WORKING_MASTER.contains(diagnosis.detection().condition()) && !cluster.isChangingMaster();
+    }
+
+    /** Also beside a second writable server, which must not hide that the master's own writes are at risk. */
+    private boolean hasWritableMaster() {
+        ActiveCondition found = diagnosis.ofMaster();
+        boolean hasRival = found != null
+                && (found.kind() == Condition.SPLIT_BRAIN || found.kind() == Condition.ERRANT_TRANSACTIONS)
+                && found.impact() != Impact.NO_WRITES;
+        return hasWorkingMaster() || (hasRival && !cluster.isChangingMaster());
     }
 
     /** After a publication, the diagnosis is about the previous master until the next round. */

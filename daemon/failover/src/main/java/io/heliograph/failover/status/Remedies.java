@@ -228,6 +228,12 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
     // ---- the other servers
 
     private ActiveCondition ofWritable(ActiveCondition found, HostPort server) {
+        if (stateOf(server).isUnfenced()
+                && at(server).server().blockedWrites() != null
+                && at(master()).writable()) {
+            // the operator's read_only would hang as well, until the fence kills that session
+            return found.withFact(ConditionText.commitsNothing(server)).withRemedy(Advice.awaitFence(server));
+        }
         boolean hasNoMaster =
                 found.kind() == Condition.SPLIT_BRAIN && !at(master()).writable();
         Remedy remedy = isMySql()

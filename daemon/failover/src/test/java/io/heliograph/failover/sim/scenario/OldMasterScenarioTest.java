@@ -6,6 +6,7 @@ import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.detect.ReportedMaster;
 import io.heliograph.failover.detect.Survey;
+import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.explain.ReportText;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimServer;
@@ -81,6 +82,35 @@ class OldMasterScenarioTest extends Scenario {
         db1.setOutOfConnections(false);
         sim.interference = (server, statement) -> Simulation.Interference.NONE;
         sim.expect("the fence", 40_000, () -> !db1.isWritable() && !isCritical(kind));
+    }
+
+    @Test
+    void when_an_unfenced_old_master_commits_nothing_then_the_status_says_so_and_still_warns_of_committing_alone() {
+        start(Setup.semiSync(MYSQL, 3));
+        db1.freeze();
+        expectFailover();
+        expectCompletion();
+        sim.interference =
+                (server, statement) -> server == db1 ? Simulation.Interference.ERROR : Simulation.Interference.NONE;
+        db1.thaw();
+        sim.expect("it is critical", 30_000, () -> isCritical(Condition.SPLIT_BRAIN));
+        assertThat(sim.status().worst().remedy()).isEqualTo(Advice.makeReadOnly(db1.address()));
+        db1.setGlobalLock(true);
+        sim.every(500, db1::write);
+        sim.run(20_000);
+        sim.servers.all().stream()
+                .filter(each -> each != db1 && each != sim.master())
+                .forEach(SimServer::kill);
+
+        sim.expect("the warning", 30_000, () -> sim.status().has(Condition.COMMITTING_ALONE));
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.SPLIT_BRAIN)
+                .singleElement()
+                .satisfies(found -> {
+                    assertThat(found.facts()).contains("the writes on db1:3306 hang");
+                    assertThat(found.remedy()).isEqualTo(Advice.awaitFence(db1.address()));
+                });
     }
 
     @ParameterizedTest

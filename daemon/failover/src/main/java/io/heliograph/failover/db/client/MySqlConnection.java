@@ -327,12 +327,13 @@ final class MySqlConnection extends SqlConnection {
             request.readBytes(scramble);
             return proof(method);
         }
-        String supported = Flavor.of(version).hasUniqueId()
-                ? SHA2 + " or " + NATIVE + ". MySQL also says this if it does not know user " + login.user()
-                        + " at the address of this node"
-                : NATIVE + ", which can be the account's second method";
-        unsupportedMethod = denial(
-                connected, "", "login with " + ServerText.name(method) + " is not supported; use " + supported, "");
+        // MySQL hides that a user is unknown by requesting a random method
+        String cause = Flavor.of(version).hasUniqueId()
+                ? "user " + login.user() + " does not exist for the address of this node, or logs in with "
+                        + ServerText.name(method) + " instead of " + SHA2 + " or " + NATIVE
+                : "login with " + ServerText.name(method) + " is not supported; use " + NATIVE
+                        + ", which can be the account's second method";
+        unsupportedMethod = denial(connected, "", cause, "");
         if (SIGNING_METHODS.contains(method)) {
             return new byte[SIGNATURE]; // MariaDB rejects it, and tries the account's next method
         }

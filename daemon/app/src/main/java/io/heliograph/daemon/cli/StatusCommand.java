@@ -128,7 +128,7 @@ final class StatusCommand extends ClientCommand {
             notes.add("and " + (problems.size() - MAX_PROBLEMS)
                     + " more problems; see heliograph status --check --output json");
         }
-        status.path("pauses").forEach(pause -> notes.add("PAUSED: " + pause.asText()));
+        status.path("pauses").forEach(pause -> notes.add("NOTE: " + pause.asText()));
         problems.valueStream()
                 .limit(MAX_PROBLEMS)
                 .forEach(each -> ProblemText.lines(each, api).forEach(this::printLine));

@@ -1,12 +1,15 @@
 package io.heliograph.it.bench;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.Socket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Burst {
     private static final String OK = "HTTP/1.1 200";
+    private static final String LENGTH = "Content-Length: ";
 
     record Put(URI uri, String json) {}
 
@@ -48,17 +52,29 @@ final class Burst {
         void send() throws IOException {
             String request = "PUT " + put.uri().getPath() + " HTTP/1.1\r\nHost: "
                     + put.uri().getAuthority() + "\r\n"
-                    + headers + "Content-Type: application/json\r\nConnection: close\r\nContent-Length: "
+                    + headers + "Content-Type: application/json\r\nContent-Length: "
                     + put.json().length() + "\r\n\r\n" + put.json();
             connect().getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
         }
 
-        /** Returns the start of the status line, and closes the connection. */
+        /** Returns the status line. As in a pool, the connection stays open for a retry, if the server allows that. */
         String receive() throws IOException {
-            try (Socket used = connect()) {
+            Socket used = connect();
+            // each byte is one character, so that Content-Length counts characters
+            var response =
+                    new BufferedReader(new InputStreamReader(used.getInputStream(), StandardCharsets.ISO_8859_1));
+            List<String> head =
+                    response.lines().takeWhile(line -> !line.isEmpty()).toList();
+            String status = head.isEmpty() ? "no response" : head.getFirst();
+            Optional<String> length =
+                    head.stream().filter(line -> line.startsWith(LENGTH)).findFirst();
+            if (status.startsWith(OK) || length.isEmpty() || head.contains("Connection: close")) {
                 socket = null;
-                return new String(used.getInputStream().readNBytes(OK.length()), StandardCharsets.US_ASCII);
+                used.close();
+            } else {
+                long _ = response.skip(Long.parseLong(length.get().substring(LENGTH.length())));
             }
+            return status;
         }
     }
 
@@ -116,7 +132,7 @@ final class Burst {
             while (!waiting.isEmpty()) {
                 Call call = waiting.remove();
                 String status = call.receive();
-                if (!status.equals(OK)) {
+                if (!status.startsWith(OK)) {
                     Bench.checkTimeout(started, call.put.uri() + " still gets " + status);
                     refused.incrementAndGet();
                     call.send();

@@ -152,7 +152,9 @@ final class InterfacesBench {
                 "/v1/kv",
                 "/v1/kv/mysql/master/ALIAS",
                 "/v1/nodes",
-                "/api/clusters-info")) {
+                "/api/clusters-info",
+                "/api/masters",
+                "/api/problems")) {
             get(node, path, alias);
         }
         for (String words : List.of(

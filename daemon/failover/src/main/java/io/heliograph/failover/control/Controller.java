@@ -2,6 +2,7 @@ package io.heliograph.failover.control;
 
 import static io.heliograph.failover.model.Moment.earlier;
 
+import com.google.common.collect.Maps;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.ActiveCondition;
@@ -520,8 +521,8 @@ public final class Controller {
             return ask(of.alias(), controller -> controller.forecasts().forecast(dryRun))
                     .orElseGet(() -> new Forecast(dryRun, null, Forecast.Reaction.NONE, List.of(), false, null));
         } else if (query instanceof Query.Probes last) {
-            catchUp(last.alias());
-            return probes.report(last.alias());
+            last.aliases().forEach(this::catchUp);
+            return Maps.toMap(last.aliases(), probes::report);
         } else if (query instanceof Query.ProbeSoon soon) {
             catchUp(soon.alias());
             return probes.probeSoon(soon.alias());

@@ -248,9 +248,14 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.DryRunOf(alias, command));
     }
 
-    /** See {@link Query.Probes}. */
+    /** The {@link #reports} of one cluster. */
     public Map<HostPort, ProbeResult> report(String alias) {
-        return loop.ask(new Query.Probes(alias));
+        return reports(List.of(alias)).getOrDefault(alias, Map.of());
+    }
+
+    /** See {@link Query.Probes}. Each call waits for a turn of the controller, which takes long in a large fleet. */
+    public Map<String, Map<HostPort, ProbeResult>> reports(List<String> aliases) {
+        return aliases.isEmpty() ? Map.of() : loop.ask(new Query.Probes(aliases));
     }
 
     /** This node's view of a monitored cluster, without errant transactions. */

@@ -19,6 +19,7 @@ import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.Now;
+import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.model.Sample;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -167,9 +168,12 @@ public final class VirtualNode {
         return ResultCodec.decode(result) instanceof CommandResult.Done done && done.changed();
     }
 
-    @SuppressWarnings("unchecked")
-    public // the controller answers a Query<R> with an R
-    <R> R ask(Query<R> query) {
+    public Map<HostPort, ProbeResult> probesOf(String alias) {
+        return ask(new Query.Probes(List.of(alias))).getOrDefault(alias, Map.of());
+    }
+
+    @SuppressWarnings("unchecked") // the controller answers a Query<R> with an R
+    public <R> R ask(Query<R> query) {
         int before = effects.size();
         step(new Event.Request(1, query));
         return (R) effects.subList(before, effects.size()).stream()

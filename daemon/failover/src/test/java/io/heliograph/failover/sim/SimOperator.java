@@ -538,7 +538,9 @@ public final class SimOperator {
                                 ""),
                 probeAll(),
                 statuses -> node.ask(new Query.Names(cluster, statuses)),
-                node.ask(new Query.Probes(ALIAS)).get(cluster.master().address()),
+                node.ask(new Query.Probes(List.of(ALIAS)))
+                        .get(ALIAS)
+                        .get(cluster.master().address()),
                 wallMillis());
         if (words.get(1).equals("switchover") && preflight.blockers().isEmpty()) {
             preflight.checkPurged(sim.servers

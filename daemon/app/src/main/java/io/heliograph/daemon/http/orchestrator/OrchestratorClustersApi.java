@@ -38,7 +38,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -66,7 +65,7 @@ public record OrchestratorClustersApi(
                 .add("GET", "/api/cluster-info/alias/{hint}", one(this::info))
                 .add("GET", "/api/cluster/{hint}", one(this::instances))
                 .add("GET", "/api/cluster/alias/{hint}", one(this::instances))
-                .add("GET", "/api/masters", all(this::instance))
+                .add("GET", "/api/masters", request -> masters())
                 .add("GET", "/api/master/{hint}", one(this::instance))
                 .add("GET", "/api/audit-recovery", this::recoveries)
                 .add("GET", "/api/audit-recovery/{page}", this::recoveries)
@@ -137,7 +136,6 @@ public record OrchestratorClustersApi(
         return cluster.master().address().toString();
     }
 
-    /** Needs no probes, which would cost a turn of the controller for each cluster. */
     private ObjectNode info(RegisteredCluster cluster) {
         boolean isMasterListed = cluster.servers().contains(cluster.master().address());
         return Json.object()
@@ -156,8 +154,15 @@ public record OrchestratorClustersApi(
     }
 
     private ObjectNode instance(RegisteredCluster cluster) {
-        return Objects.requireNonNull(OrchestratorInstancesApi.servers(cluster, controller)
-                .get(cluster.master().address()));
+        return OrchestratorInstancesApi.servers(cluster, controller)
+                .firstEntry()
+                .getValue();
+    }
+
+    private ApiResponse masters() {
+        return ApiResponse.ok(Json.list(
+                OrchestratorInstancesApi.servers(node.state().clusters().all(), controller)
+                        .map(servers -> servers.firstEntry().getValue())));
     }
 
     /** One page of the history as recoveries, newest first. Without an alias in the path, those of all clusters. */

@@ -22,13 +22,16 @@ import io.heliograph.failover.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * responds from its own probes.
  */
 public record OrchestratorInstancesApi(LocalNode node, LiveController controller) {
+
+    /** How many clusters of a list share one question to the controller. */
+    private static final int CLUSTERS_PER_QUERY = 100;
 
     /** orchestrator's analysis code for each condition of a master. */
     private static final Map<Condition, String> ANALYSES = Map.of(
@@ -94,8 +100,8 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
     }
 
     private ApiResponse list(BiPredicate<HostPort, ObjectNode> filter) {
-        return ApiResponse.ok(Json.list(node.state().clusters().all().stream()
-                .flatMap(cluster -> instances(cluster, filter).valueStream())));
+        return ApiResponse.ok(Json.list(
+                servers(node.state().clusters().all(), controller).flatMap(servers -> matching(servers, filter))));
     }
 
     private ApiResponse search(String text) {
@@ -115,13 +121,15 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
     }
 
     private ArrayNode instances(RegisteredCluster cluster, BiPredicate<HostPort, ObjectNode> filter) {
-        ArrayNode list = Json.array();
-        servers(cluster, controller).forEach((server, instance) -> {
-            if (filter.test(server, instance)) {
-                list.add(instance);
-            }
-        });
-        return list;
+        return Json.array()
+                .addAll(matching(servers(cluster, controller), filter).toList());
+    }
+
+    private static Stream<ObjectNode> matching(
+            Map<HostPort, ObjectNode> servers, BiPredicate<HostPort, ObjectNode> filter) {
+        return servers.entrySet().stream()
+                .filter(each -> filter.test(each.getKey(), each.getValue()))
+                .map(Map.Entry::getValue);
     }
 
     private ApiResponse instance(ApiRequest request) {
@@ -163,15 +171,33 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
     }
 
     /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
-    static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, LiveController controller) {
+    static SequencedMap<HostPort, ObjectNode> servers(RegisteredCluster cluster, LiveController controller) {
+        return servers(List.of(cluster), controller).findFirst().orElseThrow();
+    }
+
+    /** The servers of each cluster. The stream is lazy, and may wait for the controller. */
+    static Stream<SequencedMap<HostPort, ObjectNode>> servers(
+            Collection<RegisteredCluster> clusters, LiveController controller) {
+        return clusters.stream()
+                .gather(Gatherers.windowFixed(CLUSTERS_PER_QUERY))
+                .flatMap(some -> {
+                    Map<String, Map<HostPort, ProbeResult>> probes = controller.reports(some.stream()
+                            .filter(cluster -> cluster.monitoring().isPresent())
+                            .map(RegisteredCluster::alias)
+                            .toList());
+                    return some.stream()
+                            .map(cluster -> servers(cluster, probes.getOrDefault(cluster.alias(), Map.of())));
+                });
+    }
+
+    private static SequencedMap<HostPort, ObjectNode> servers(
+            RegisteredCluster cluster, Map<HostPort, ProbeResult> probes) {
         HostPort master = cluster.master().address();
-        Map<HostPort, ProbeResult> probes =
-                cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
         Optional<Candidates> candidates =
                 cluster.monitoring().map(monitored -> LiveController.candidates(cluster, List.of(probes)));
         Optional<Divergence> divergence = cluster.monitoring()
                 .map(monitored -> Divergence.of(cluster, LiveController.merge(cluster, List.of(probes))));
-        Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
+        SequencedMap<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
         names.add(0, master);

@@ -16,6 +16,7 @@ import io.heliograph.testing.FreePorts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -366,6 +367,26 @@ class OrchestratorApiTest {
         assertThat(node.client.get("/api/topology/lab1").json().path("Details").asText())
                 .isEqualTo("db1:3311 [0s,ok,unknown,rw]");
         expect("replication-analysis", 200, "{\"Code\":\"OK\",\"Message\":\"Analysis\",\"Details\":[]}");
+    }
+
+    @Test
+    void when_a_list_needs_several_queries_of_the_controller_then_it_has_each_cluster_once_and_in_order()
+            throws Exception {
+        List<String> aliases =
+                IntStream.range(100, 350).mapToObj(number -> "lab" + number).toList();
+        HostPort dead = new HostPort("127.0.0.1", FreePorts.next());
+        try (FakeDatabase master = new FakeDatabase(1, true);
+                TestNode monitor = TestNode.monitoring()) {
+            aliases.forEach(alias -> monitor.state.setMaster(alias, alias + "-db:3311"));
+            monitor.state.setMaster("lab300", master.address().toString());
+            monitor.monitor("lab300", Monitoring.Kind.MYSQL, List.of(master.address(), dead));
+
+            assertThat(monitor.client.get("/api/masters").json().findValuesAsText("SuggestedClusterAlias"))
+                    .isEqualTo(aliases);
+            await().untilAsserted(() -> assertThat(
+                            monitor.client.get("/api/problems").json().findValuesAsText("SuggestedClusterAlias"))
+                    .containsExactly("lab300"));
+        }
     }
 
     @Test

@@ -52,8 +52,8 @@ public sealed interface Query<R> {
      */
     record Fence(String alias, long reparentId) implements Query<String> {}
 
-    /** This node's last probe result for each server of a cluster; empty if it does not probe the cluster. */
-    record Probes(String alias) implements Query<Map<HostPort, ProbeResult>> {}
+    /** By alias, this node's last probe result for each server; none for a cluster that it does not probe. */
+    record Probes(Collection<String> aliases) implements Query<Map<String, Map<HostPort, ProbeResult>>> {}
 
     /**
      * The replication lag of each replica in seconds, for those of these clusters that are probed; -1 if it is unknown,

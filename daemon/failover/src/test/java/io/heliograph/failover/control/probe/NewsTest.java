@@ -8,7 +8,6 @@ import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.control.VirtualNode;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Memo;
-import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.model.Now;
 import io.heliograph.failover.sim.SimServer;
@@ -59,7 +58,7 @@ class NewsTest {
         return news.observe(
                 node.state(),
                 node.cluster("orders"),
-                node.ask(new Query.Probes("orders")),
+                node.probesOf("orders"),
                 new Now(node.moment(), Instant.ofEpochMilli(node.millis())));
     }
 

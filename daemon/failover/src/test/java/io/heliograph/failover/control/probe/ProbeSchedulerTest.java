@@ -106,7 +106,7 @@ class ProbeSchedulerTest {
     }
 
     private ProbeResult result(HostPort server) {
-        return node.ask(new Query.Probes("orders")).get(server);
+        return node.probesOf("orders").get(server);
     }
 
     /** PostgreSQL starts, recovers or shuts down. */
@@ -265,9 +265,7 @@ class ProbeSchedulerTest {
             report();
             for (int older = 0; older < i - 5; older += 10) {
                 String alias = "c" + older + "-0";
-                assertThat(node.ask(new Query.Probes(alias))
-                                .get(new HostPort(alias, 3306))
-                                .ageMillis())
+                assertThat(node.probesOf(alias).get(new HostPort(alias, 3306)).ageMillis())
                         .isLessThan(Math.max(1_000, 10 * i) * 3 / 2);
             }
         }
@@ -311,7 +309,7 @@ class ProbeSchedulerTest {
             complete(node.pending(Call.Probe.class));
         }
         for (String alias : List.of("orders", "copy")) {
-            assertThat(node.ask(new Query.Probes(alias)).get(DB2).history().changedMillis())
+            assertThat(node.probesOf(alias).get(DB2).history().changedMillis())
                     .as(alias)
                     .isLessThan(ServerHistory.NEVER);
         }
@@ -362,11 +360,11 @@ class ProbeSchedulerTest {
         answerPostgres(DB1, true, 1);
         answerPostgres(DB2, false, 1, hidden);
         runFor(10);
-        assertThat(node.ask(new Query.Probes("pg")).get(DB2).source()).isEqualTo(DB1);
+        assertThat(node.probesOf("pg").get(DB2).source()).isEqualTo(DB1);
 
         answerPostgres(DB2, false, 2, hidden);
         runFor(10);
-        assertThat(node.ask(new Query.Probes("pg")).get(DB2).source()).isEqualTo(new HostPort("192.168.77.1", 5432));
+        assertThat(node.probesOf("pg").get(DB2).source()).isEqualTo(new HostPort("192.168.77.1", 5432));
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -36,6 +37,9 @@ public final class UnmonitoredReplicas {
 
     /** After a replica has changed its source, the former one lists it for less than this. */
     private static final Duration OUTDATED_LISTING = Duration.ofSeconds(45);
+
+    /** An idle source needs two heartbeats, by default 60 s, to notice that a replica has stopped. */
+    private static final Duration DEAD_LISTING = Duration.ofSeconds(70);
 
     private static final int MAX_SHOWN = 5;
 
@@ -67,15 +71,14 @@ public final class UnmonitoredReplicas {
         Map<String, Long> nextSuspected = new HashMap<>();
         for (RegisteredCluster cluster : clusters) {
             String alias = cluster.alias();
-            boolean sharesHost = sharesHost(cluster);
             // the probes cost a query to the controller, and only a fault or a strange address makes them matter
-            if (!sharesHost
+            if (!sharesHost(cluster)
                     && isHealthy.test(alias)
-                    && find(cluster, Map.of(), false).isEmpty()) {
+                    && find(cluster, Map.of(), Duration.ZERO).isEmpty()) {
                 continue;
             }
             Map<HostPort, ProbeResult> report = reports.apply(alias);
-            List<Reader> readers = find(cluster, report, sharesHost);
+            List<Reader> readers = find(cluster, report, ChronoUnit.FOREVER.getDuration());
             if (!readers.isEmpty()) {
                 found.put(alias, readers);
                 nextSuspected.put(alias, suspected.getOrDefault(alias, System.nanoTime()));
@@ -110,8 +113,7 @@ public final class UnmonitoredReplicas {
 
     private Stream<Reader> certain(RegisteredCluster cluster, Map<HostPort, ProbeResult> report) {
         Long since = suspected.get(cluster.alias());
-        boolean isSettled = since != null && System.nanoTime() - since > OUTDATED_LISTING.toNanos();
-        return find(cluster, report, isSettled && sharesHost(cluster)).stream();
+        return find(cluster, report, Duration.ofNanos(since == null ? 0 : System.nanoTime() - since)).stream();
     }
 
     private static List<String> facts(Stream<Reader> readers) {
@@ -123,12 +125,12 @@ public final class UnmonitoredReplicas {
                 .toList();
     }
 
-    /** @param isStrict whether a monitored server explains a client only on its own source */
-    private List<Reader> find(RegisteredCluster cluster, Map<HostPort, ProbeResult> report, boolean isStrict) {
+    /** @param suspicion for how long readers have been found. At first, a server that has left still explains one */
+    private List<Reader> find(RegisteredCluster cluster, Map<HostPort, ProbeResult> report, Duration suspicion) {
         return cluster.servers().stream()
                 .filter(source ->
                         !report.getOrDefault(source, ProbeResult.NOT_PROBED).isDown())
-                .flatMap(source -> unexplained(cluster, source, report, isStrict).stream()
+                .flatMap(source -> unexplained(cluster, source, report, suspicion).stream()
                         .map(client -> new Reader(source, client)))
                 .filter(reader -> reader.client().seconds() >= MIN_SECONDS)
                 .toList();
@@ -139,7 +141,7 @@ public final class UnmonitoredReplicas {
      * count as long as there are too many.
      */
     private List<Client> unexplained(
-            RegisteredCluster cluster, HostPort source, Map<HostPort, ProbeResult> report, boolean isStrict) {
+            RegisteredCluster cluster, HostPort source, Map<HostPort, ProbeResult> report, Duration suspicion) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         DatabaseProbe probe = probes.get(monitoring.kind());
         if (probe == null) {
@@ -150,11 +152,13 @@ public final class UnmonitoredReplicas {
                 monitoring.placement().binlogClients().stream().anyMatch(declared -> matches(declared, client)));
         // on one machine, the oldest connections are most likely those of the monitored servers
         clients.sort((one, other) -> Integer.compare(other.seconds(), one.seconds()));
+        boolean isStrict = suspicion.compareTo(OUTDATED_LISTING) > 0 && sharesHost(cluster);
         int translated = 0;
         for (HostPort server : clients.isEmpty() ? List.<HostPort>of() : cluster.servers()) {
             ProbeResult result = report.getOrDefault(server, ProbeResult.NOT_PROBED);
             boolean readsElsewhere = isStrict && result.isReachable() && !source.equals(result.source());
-            if (!server.equals(source) && !readsElsewhere && result.state() != ProbeResult.State.REFUSING) {
+            boolean isGone = result.state() == ProbeResult.State.REFUSING && suspicion.compareTo(DEAD_LISTING) > 0;
+            if (!server.equals(source) && !readsElsewhere && !isGone) {
                 Optional<Client> own = clients.stream()
                         .filter(client -> probe.isSameHost(server, client.host()))
                         .findFirst();

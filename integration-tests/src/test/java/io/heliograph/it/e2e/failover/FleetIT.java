@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.failover.db.client.BinlogClients;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
@@ -224,6 +225,31 @@ class FleetIT {
         await().atMost(MINUTE)
                 .untilAsserted(
                         () -> assertThat(cluster().at("/monitoring/servers")).hasSize(4));
+    }
+
+    @Test
+    void when_an_idle_master_still_lists_a_dead_replica_then_that_is_not_called_unmonitored() throws Exception {
+        start(3);
+        asAdmin("heliograph cluster configure orders --no-auto-failover");
+        for (String sql : List.of(
+                "stop slave",
+                "set global slave_net_timeout = 60",
+                "change master to master_heartbeat_period = 30",
+                "start slave")) {
+            databases.run(3, sql);
+        }
+        expectNoUnmonitoredReplica(Duration.ofSeconds(BinlogClients.SETTLED_SECONDS + 5));
+
+        databases.server(3).stop();
+
+        expectNoUnmonitoredReplica(Duration.ofMinutes(1));
+        assertThat(cluster().toString()).contains("dead-replica");
+    }
+
+    private void expectNoUnmonitoredReplica(Duration time) {
+        await().during(time)
+                .atMost(time.plusSeconds(5))
+                .untilAsserted(() -> assertThat(cluster().toString()).doesNotContain("unmonitored-replica"));
     }
 
     @Test

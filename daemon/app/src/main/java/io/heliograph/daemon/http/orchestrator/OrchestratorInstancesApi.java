@@ -227,7 +227,12 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                 "MasterKey", source == null ? Json.object().put("Hostname", "").put("Port", 0) : key(source));
         instance.put("ClusterName", cluster.master().address().toString())
                 .put("SuggestedClusterAlias", cluster.alias())
-                .put("ReadOnly", probe != null && probe.isReachable() && !probe.writable());
+                // a script that looks for the writable server must not find a dead replica
+                .put(
+                        "ReadOnly",
+                        probe != null && probe.isReachable()
+                                ? !probe.writable()
+                                : !server.equals(cluster.master().address()));
         if (probe == null) {
             return instance;
         }

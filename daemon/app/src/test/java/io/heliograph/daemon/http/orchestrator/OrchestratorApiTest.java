@@ -328,6 +328,8 @@ class OrchestratorApiTest {
                             .path("Details")
                             .asText())
                     .endsWith(",rw]\n- " + dead + " [unknown,last_check_invalid,unknown,unknown]"));
+            assertThat(monitor.client.get("/api/all-instances").json().findValuesAsText("ReadOnly"))
+                    .containsExactly("false", "true");
         }
     }
 

@@ -29,7 +29,7 @@ public final class OutcomeText {
             case VANISHED_REPLICA -> "a vanished replica is only assumed to have sent no ACK";
             case MISLEADING_GTIDS -> "the new master can lack writes although it has their GTIDs";
             case UNCHECKED_COMMITS ->
-                old + " has further commits, and nothing shows whether applications saw them succeed";
+                old + " had further commits, and nothing shows whether applications saw them succeed";
             case NOT_RECORDED -> "the failover ran before all nodes were upgraded; read its timeline";
         };
     }

@@ -120,7 +120,7 @@ public final class ReadinessText {
     }
 
     public static String semiSyncReplicaUnknown(HostPort server, ProbeResult probe) {
-        return "the semi-sync replica " + server
+        return "the replica " + server
                 + (probe.isDown() ? " is unreachable" : " has not been probed successfully")
                 + ", and could hold the only copy of an acknowledged write";
     }

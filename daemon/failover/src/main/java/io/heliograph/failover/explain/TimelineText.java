@@ -23,7 +23,7 @@ public final class TimelineText {
     public static final String LOSS_UNKNOWN = "the number of lost acknowledged writes is unknown";
     public static final String LOST_UNKNOWN_PERIOD = "an unknown period of writes before the failure may be lost";
     public static final String NOT_REPOINTED_ERRANT = "not repointed, because of errant transactions";
-    public static final String REPOINTED_ON_RETURN = "unreachable, and repointed on return";
+    public static final String NOT_REPOINTED_YET = "unreachable, and not repointed yet";
     public static final String OUT_OF_SERVICE = "out of service until rebuilt";
     public static final String NOT_REPOINTED = "not repointed";
     public static final String REPLICATION_STOPPED = "replication is stopped";

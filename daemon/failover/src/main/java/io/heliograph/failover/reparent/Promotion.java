@@ -244,7 +244,7 @@ final class Promotion {
             return Optional.of(TimelineText.NOT_REPOINTED_ERRANT);
         } else if (!replica.isReachable()) {
             return Optional.of(
-                    cluster.roles().of(server).mustRejoin() ? TimelineText.REPOINTED_ON_RETURN : "unreachable");
+                    cluster.roles().of(server).mustRejoin() ? TimelineText.NOT_REPOINTED_YET : "unreachable");
         } else if (cluster.roles().of(server).needsPurged()) {
             return Optional.of(TimelineText.repointedAfterPurged(master));
         } else if (!Replicas.isDownstreamOf(server, master, round.view())) {

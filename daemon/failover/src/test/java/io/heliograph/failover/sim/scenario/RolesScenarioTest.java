@@ -97,7 +97,7 @@ class RolesScenarioTest extends Scenario {
     @ValueSource(strings = {"nothing", "pause", "maintenance"})
     void when_the_old_master_returns_after_the_failover_then_it_rejoins_unless_it_is_the_operators(String restriction) {
         failOver(Setup.semiSync(MARIADB, 3));
-        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("unreachable, and repointed on return: db1:3306");
+        assertThat(steps(Step.Type.COMPLETED)).isEqualTo("unreachable, and not repointed yet: db1:3306");
         sim.log.elect(sim.nodes.get(1));
         if (!restriction.equals("nothing")) {
             sim.operator.pause(restriction.equals("pause") ? null : db1, 15_000);

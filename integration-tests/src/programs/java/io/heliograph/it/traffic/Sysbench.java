@@ -15,9 +15,11 @@ import org.jspecify.annotations.Nullable;
 final class Sysbench implements AutoCloseable {
 
     /** @param rate transactions per second */
-    record Load(String script, int rate) {
-        static final Load USUAL = new Load("oltp_write_only", 50);
-        static final Load BUSY = new Load("oltp_update_non_index", 1500);
+    record Load(String script, int rate, int threads) {
+        static final Load USUAL = new Load("oltp_write_only", 50, 32);
+
+        /** All servers share the cores, so that many clients would starve the single applier of each replica. */
+        static final Load BUSY = new Load("oltp_update_non_index", 1500, 2);
     }
 
     static final List<String> TABLES = List.of("sbtest1", "sbtest2", "sbtest3", "sbtest4");
@@ -48,7 +50,7 @@ final class Sysbench implements AutoCloseable {
                         DataCentre.APPLICATION,
                         DataCentre.PASSWORD,
                         "--tables=" + (TABLES.size() - 1),
-                        "--threads=32",
+                        "--threads=" + load.threads(),
                         "--time=0",
                         "--rate=" + load.rate(),
                         "--report-interval=1",

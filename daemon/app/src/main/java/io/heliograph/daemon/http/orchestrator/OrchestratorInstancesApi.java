@@ -220,6 +220,10 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
     private static ObjectNode instance(
             RegisteredCluster cluster, HostPort server, @Nullable ProbeResult probe, Condition condition) {
         HostPort source = probe == null || ProbeResult.UNKNOWN.equals(probe.source()) ? null : probe.source();
+        // a script that looks for the writable server must not find a dead replica
+        boolean isReadOnly = (probe != null && probe.isReachable())
+                ? !probe.writable()
+                : !server.equals(cluster.master().address());
         ObjectNode instance = Json.object();
         instance.set("Key", key(server));
         instance.put("InstanceAlias", "");
@@ -227,12 +231,7 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                 "MasterKey", source == null ? Json.object().put("Hostname", "").put("Port", 0) : key(source));
         instance.put("ClusterName", cluster.master().address().toString())
                 .put("SuggestedClusterAlias", cluster.alias())
-                // a script that looks for the writable server must not find a dead replica
-                .put(
-                        "ReadOnly",
-                        probe != null && probe.isReachable()
-                                ? !probe.writable()
-                                : !server.equals(cluster.master().address()));
+                .put("ReadOnly", isReadOnly);
         if (probe == null) {
             return instance;
         }
